@@ -236,7 +236,11 @@ export const service = defineService({
     },
   },
   authorize(db, { call, user }) {
-    if (call.operation !== 'create' && 'list' in call.args && !isMember(db, call.args.list, user))
+    if (
+      call.operation !== 'create' &&
+      'list' in call.args &&
+      !isMember(db, String(call.args.list), user)
+    )
       return refuse('This list is not shared with you.');
     if (call.operation !== 'add' && call.operation !== 'remove') return undefined;
     const task = taskOf(db, call.args);

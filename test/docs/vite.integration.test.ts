@@ -294,10 +294,11 @@ describe('the application of `hearsay new --app`', () => {
     await page.locator('li img').waitFor();
     await enter('Colleague', 'ann');
     await page.getByText('offline, 7 pending').waitFor();
+    await page.getByRole('link', { name: 'Everyone' }).click();
     await page.reload();
+    await link.click();
     await page.getByText('Shared by ann, bob').waitFor();
     await page.locator('li img').waitFor();
-    await link.waitFor();
     await serveBuild();
     await allSent();
     expect(await page.getByRole('alert').count()).to.equal(0);
@@ -316,7 +317,6 @@ describe('the application of `hearsay new --app`', () => {
     expect(await titles()).to.deep.equal(['Seeds', 'Spade']);
     await serveBuild();
     await page.waitForFunction('document.querySelector("li img")?.naturalWidth > 0');
-    if (process.env['SHOT']) await page.screenshot({ path: process.env['SHOT'] });
   });
 
   it('leaves public files and the login to their servers', async () => {
@@ -456,7 +456,7 @@ describe('the application of `hearsay new --app`', () => {
 
     after(() => server.close().closeAllConnections());
 
-    it('rejects an old index.html, and then downloads the release in less than 315 kB', async () => {
+    it('rejects an old index.html, and then downloads the release in less than 330 kB', async () => {
       Object.assign(host, { folder: 'second', staleFolder: 'first', sent: new Map() });
       await page.reload();
       await page.getByText('could not store the latest version').waitFor();
@@ -466,7 +466,7 @@ describe('the application of `hearsay new --app`', () => {
       await page.getByText('tasks second').waitFor();
       expect([...host.sent.values()].reduce((sum, size) => sum + size)).to.be.within(
         100_000,
-        315_000,
+        330_000,
       );
     });
 

@@ -25,7 +25,12 @@ export class Shopkeepers {
   readonly #failed = new Map<string, FailedUpdate>();
 
   constructor(world: World, sqlite: SqlJs, random: Random) {
-    const device = deviceOf(world.service, async () => sqlite);
+    // A tab that lacks a shop's rows warns of the other tab's predictions.
+    const device = deviceOf(
+      world.service,
+      async () => sqlite,
+      (warning) => world.note(warning),
+    );
     this.#world = world;
     this.#random = random;
     this.#devices = USERS.map((user) => new ShopDevice(world, user, device, random.child(user)));
