@@ -65,8 +65,8 @@ export class ReaderProcesses implements Readers {
   }
 
   get isWarm(): boolean {
-    if (this.#readers.size === 0) return false;
-    return [...this.#readers].some(({ isReady }) => isReady);
+    for (const { isReady } of this.#readers) if (isReady) return true;
+    return false;
   }
 
   keepWarm(isWanted: boolean): void {

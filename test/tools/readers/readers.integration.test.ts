@@ -30,7 +30,7 @@ export default defineService({
     report: query((db, { gate }) => {
       writeFileSync(gate + '.pid', String(process.pid));
       for (const endMs = Date.now() + 250; Date.now() < endMs || !existsSync(gate); ) Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 10);
-      return { sales: count(db), build: '${build}', variables: [process.env.PGPASSWORD ?? null, process.env.SHOP_NAME] };
+      return { sales: count(db), build: '${build}', variables: [process.env.PGPASSWORD ?? null, process.env.SHOP_NAME ?? null] };
     }),
     buggy: query((db) => db.get('SELECT 1').missing.field),
     wide: query(() => 'x'.repeat(2 ** 21)),
@@ -212,3 +212,30 @@ for (const state of ['memory', 'disk']) {
     });
   });
 }
+
+describe('a replica whose readers cannot load the service', () => {
+  const folder = mkdtempSync(join(tmpdir(), 'hearsay-readers-'));
+
+  after(async () => {
+    await HearsayProcess.endAll();
+    rmSync(folder, { recursive: true });
+  });
+
+  it('warns, and runs long queries on its thread', async () => {
+    const [file, gate] = [join(folder, 'shop.mjs'), join(folder, 'gate')];
+    const onlyOnce = `if (existsSync(${JSON.stringify(gate)})) throw new Error('the port is taken');
+      writeFileSync(${JSON.stringify(gate)}, '');`;
+    writeFileSync(file, `${source('first')}${onlyOnce}`);
+    const server = new HearsayProcess(
+      ...['serve', '--name', 'a', '--init', '--service', file, '--data', folder],
+      ...['--listen', '127.0.0.1:0', '--client-listen', '127.0.0.1:0'],
+    );
+    const [, door = ''] = await server.untilSaid(/-fe: is ready at ws:..(\S+)/);
+    const ann = await connect([door], { user: 'ann', timeoutMs: 120_000 });
+    const { value } = await ann.query('report', { gate });
+    await ann.close();
+    expect(value).to.include({ sales: 12_000 });
+    expect(Number(await readFile(`${gate}.pid`, 'utf8'))).to.equal(server.pid);
+    await server.untilSaid(/long queries block this replica, .*the port is taken/);
+  });
+});

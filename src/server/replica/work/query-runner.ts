@@ -17,9 +17,9 @@ import type {
   RunDetails,
 } from '../../../wire/messages.js';
 import { declined, type ServiceState } from '../state/service-state.js';
-import { Probation, retryIn } from '../../shared/probation.js';
 import { DryRuns, type DryRunsInit } from './dry-runs.js';
 import type { LongQueries } from './long-queries.js';
+import { QueryOverruns } from './query-overruns.js';
 import { NO_SLICE, type Place } from './query-places.js';
 import { WatchBudget } from './watch-budget.js';
 import { collectingConditions, type Condition } from '../../../engine/sql/running-calls.js';
@@ -81,16 +81,9 @@ export interface QueryRunnerInit extends DryRunsInit, HeldAnswersInit {
   readonly supervisor: Pick<Supervisor, 'allowQuery' | 'allowSlice'>;
 }
 
-/** The time of a call. On probation it gets less. */
-interface Allowed {
-  readonly fullMs: number;
-  readonly isOnProbation: boolean;
-}
-
 export class QueryRunner {
   readonly #init: QueryRunnerInit;
-  /** An overrun says nothing about a call that gets twice the time, so each power of two has its own probation. */
-  readonly #probations = new Map<number, Probation>();
+  readonly #overruns: QueryOverruns;
   readonly #budget = new WatchBudget();
   /** Whether the running watched query is expected to share an earlier run. */
   #isShared = false;
@@ -110,15 +103,9 @@ export class QueryRunner {
 
   constructor(init: QueryRunnerInit) {
     this.#init = init;
+    this.#overruns = new QueryOverruns(init);
     this.#dryRuns = new DryRuns(init);
     this.#answers = new HeldAnswers(init);
-  }
-
-  #probationOf({ fullMs }: Allowed): Probation {
-    const magnitude = Math.clz32(fullMs);
-    let probation = this.#probations.get(magnitude);
-    if (probation === undefined) this.#probations.set(magnitude, (probation = new Probation()));
-    return probation;
   }
 
   run(read: Read): void {
@@ -172,8 +159,8 @@ export class QueryRunner {
       query,
       basis,
       ms: allowed.isOnProbation ? LIMITS.probationQueryMs : allowed.fullMs,
-      onOverrun: (what) => this.#errorOfOverrun(query, what, allowed),
-      onStopped: (message) => this.#beginProbation(query, message, allowed),
+      onOverrun: (what) => this.#overruns.errorOf(query, what, allowed),
+      onStopped: (message) => this.#overruns.beginProbation(query, message, allowed),
     });
   }
 
@@ -257,7 +244,7 @@ export class QueryRunner {
     const refusal = this.#refusalOf(link, call, nowMs);
     if (refusal !== null) return refusal;
     this.#beganMs = nowMs;
-    allowed.isOnProbation = this.#probationOf(allowed).applies(call, nowMs);
+    allowed.isOnProbation = this.#overruns.probationOf(allowed).applies(call, nowMs);
     const place = this.#placeOf(call, isLong);
     if (place === 'reader') return place;
     const ms = allowed.isOnProbation ? LIMITS.probationQueryMs : allowed.fullMs;
@@ -300,7 +287,7 @@ export class QueryRunner {
       const message = `${name} has too many answers waiting to be sent; try again in 1 s`;
       return new HearsayError('OVERLOADED', message);
     }
-    const message = this.#probationOf(this.#allowed).refusalOf(query, nowMs);
+    const message = this.#overruns.probationOf(this.#allowed).refusalOf(query, nowMs);
     if (message !== undefined) return new HearsayError('TOO_LARGE', message);
     // One user's burst of slow queries would keep the replica from all other requests.
     if (!this.#slow.some((slow) => slow.operation === operation && slow.user === user)) return null;
@@ -327,34 +314,10 @@ export class QueryRunner {
       else addResult(group, LONG);
       return group === null;
     }
-    const error = this.#errorOfOverrun(call, what, this.#allowed);
+    const error = this.#overruns.errorOf(call, what, this.#allowed);
     if (group === null) this.#answers.send(read.link, declined(read.query.requestId, error));
     else addResult(group, declinedCall(error));
     return group === null;
-  }
-
-  #errorOfOverrun(call: QueryCall, what: string, allowed: Allowed): HearsayError {
-    const { scheduler, operations, limitsOf } = this.#init;
-    const { operation, precondition, args } = call;
-    const { fullMs, isOnProbation } = allowed;
-    const name = operation === SQL.name ? 'the statement' : operation;
-    const subject = `${precondition === null ? '' : 'the check of '}${name}`;
-    const why = isOnProbation ? ', its limit after a recent overrun,' : '';
-    const ownMs = operation === SQL.name ? statementMsOf(args) : undefined;
-    const limit = ownMs === undefined ? 'limits.queryMs' : 'its queryMs';
-    const more = fullMs < (ownMs ?? limitsOf(operation).queryMs) ? 'timeoutMs' : limit;
-    const remedy = `look for an endless loop, add an index, ask for less at a time, or raise ${more}`;
-    const line = `${subject} ${what}${why} and was stopped; ${remedy}`;
-    // The log omits the wait, so that repeated lines stay equal.
-    operations.onStopped(operation, line);
-    const wait = retryIn(this.#probationOf(allowed).leftMs(call, scheduler.monotonicMs()));
-    const message = isOnProbation ? `${line}; for the full ${fullMs} ms, ${wait}` : line;
-    return this.#beginProbation(call, message, allowed);
-  }
-
-  #beginProbation(call: QueryCall, message: string, allowed: Allowed): HearsayError {
-    this.#probationOf(allowed).onOverrun(call, message, this.#init.scheduler.monotonicMs());
-    return new HearsayError('TOO_LARGE', message);
   }
 
   decline({ link, query }: Read, error: HearsayError): void {
