@@ -54,3 +54,9 @@ export const FILE: OperationDescription = {
   hasLookup: false,
   administrator: false,
 };
+
+/** A scope whose row names a file. */
+export interface NamingScope {
+  readonly scope: string;
+  readonly key: ScopeKey;
+}

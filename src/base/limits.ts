@@ -341,10 +341,14 @@ export const LIMITS = {
   filePieceBytes: 256 * 1024,
   /** Pieces of files that a front end passes on at once. Beyond: they wait. */
   filePieces: 8,
-  /** Pieces that wait there. Beyond: OVERLOADED. */
+  /** Pieces that wait there, apart from those of HTTP downloads. Beyond: OVERLOADED. */
   waitingFilePieces: 256,
+  /** HTTP downloads that wait for the cluster's bytes at a front end. Beyond: new downloads wait for their turn. */
+  readingDownloads: 64,
+  /** The wait of an HTTP download for its turn and its first bytes. A proxy must wait longer. Beyond: OVERLOADED or TIMEOUT. */
+  downloadStartMs: 60_000,
   /** Paused downloads from S3 that a member keeps open. Beyond: the oldest needs a new request. */
-  openObjects: 32,
+  openObjects: 256,
   /** Files whose rows a device asks for at once. Beyond: it asks again. */
   reviewedFiles: 200,
   /** Out-of-order records in memory. Beyond: fetched later. */

@@ -1,6 +1,7 @@
 /** What the uploads and the views of one tab share. */
 
 import type { HearsayError } from '../base/errors.js';
+import type { NamingScope } from '../base/file-reference.js';
 import type { Scheduler } from '../platform/ports/scheduler.js';
 import type { HeldFiles } from './held-files.js';
 import type { Channel } from './pieces.js';
@@ -12,6 +13,8 @@ export interface FilesContext extends Pick<Channel, 'user' | 'ask'> {
   readonly queued: QueuedFiles;
   /** Returns the hashes that no row of the user's scopes names, after all the store's done updates. Null if that is unsure. */
   readonly unnamedOf: (hashes: readonly string[]) => Promise<readonly string[] | null>;
+  /** Returns the user's scopes that name a hash, under the same conditions. */
+  readonly scopesOf: (hash: string) => Promise<readonly NamingScope[] | null>;
   /** Opens the connection for files, if the store is online. Returns whether that connection is up. */
   readonly connect: () => boolean;
   readonly clusterId: () => string | null;
@@ -27,6 +30,8 @@ export interface FilesContext extends Pick<Channel, 'user' | 'ask'> {
 export class Attempts {
   progress: number | null = null;
   error: HearsayError | null = null;
+  /** The names of this file in the scopes that its row has reached without the bytes. */
+  strandedAs: readonly string[] = [];
   dueMs = 0;
   #pauseMs = 250;
 

@@ -1,7 +1,12 @@
 /** The files of one tab's store. They use a second connection, so that no update waits behind a piece. */
 
 import { HearsayError } from '../base/errors.js';
-import { FILE, type FileReference, type ScopeKey } from '../base/file-reference.js';
+import {
+  FILE,
+  type FileReference,
+  type NamingScope,
+  type ScopeKey,
+} from '../base/file-reference.js';
 import type { SessionId } from '../base/ids.js';
 import { makeProxySafe } from '../base/proxy-safe.js';
 import { errorOf } from '../client/link.js';
@@ -12,7 +17,7 @@ import { Readables } from '../offline/readables.js';
 import type { FileWrite } from '../offline/stored-rows.js';
 import type { ClientComponents } from '../client/frontend-connection.js';
 import type { TimerHandle } from '../platform/ports/scheduler.js';
-import type { Answered, MessageOf } from '../wire/messages.js';
+import type { Answered, Arguments, MessageOf } from '../wire/messages.js';
 import type {
   FilesStatus,
   FileState,
@@ -81,7 +86,8 @@ export class StoreFiles {
     const context: FilesContext = {
       ...{ scheduler, onChange, user: options.user, held: this.#held },
       queued: new QueuedFiles(host.queues, host.fileWritesOf),
-      unnamedOf: (hashes) => this.#unnamedOf(hashes),
+      unnamedOf: (unnamedOf) => this.#askRows<string>({ unnamedOf }),
+      scopesOf: (scopesOf) => this.#askRows<NamingScope>({ scopesOf }),
       onWaiting: () => this.advance(WAITING_MS),
       connect: () => this.#connect(),
       clusterId: () => host.context.journal.state.clusterId,
@@ -138,7 +144,9 @@ export class StoreFiles {
     const readables = new Readables();
     const read = (): FileState => {
       const isUnsent = this.#held.get(name) !== undefined || this.#moving.has(name);
-      const upload = isUnsent ? (this.uploads.attemptsAt(name) ?? {}) : undefined;
+      const upload = isUnsent
+        ? (this.uploads.attemptsAt(name) ?? {})
+        : this.uploads.strandedAs(source);
       return this.#views.stateOf(name, source.file.hash, upload);
     };
     return readables.of(read, () => {
@@ -285,21 +293,21 @@ export class StoreFiles {
     this.#host.onStatus();
   }
 
-  /** A branch answers no fresh query by default, so its word counts. A replica of 0.6.0 rejects the question. */
-  async #unnamedOf(hashes: readonly string[]): Promise<readonly string[] | null> {
+  /** A branch answers no fresh query by default, so its word counts. A replica of an earlier release rejects the question. */
+  async #askRows<Item>(args: Arguments): Promise<readonly Item[] | null> {
     const { journal, options, awaitsLossCheck } = this.#host.context;
     if (!this.#connect() || this.#link === null || awaitsLossCheck()) return null;
     const { past, session, clusterId } = journal.state;
     const isAtBranch = this.#link.frontend?.isAtBranch === true;
     const reply = await this.#link.ask<Answered>((requestId) => ({
       ...{ kind: 'client-query', requestId, session: session as SessionId, ...past },
-      ...{ consistency: 'auto', operation: FILE.name, args: { unnamedOf: hashes } },
+      ...{ consistency: 'auto', operation: FILE.name, args },
       ...{ user: options.user, timeoutMs: options.timeoutMs },
     }));
     if (reply.kind === 'failed') return reply.code === 'INVALID' ? [] : null;
     const isSure =
       (isAtBranch || reply.guarantee === 'fresh') && clusterId === journal.state.clusterId;
-    return isSure ? (reply.value as string[]) : null;
+    return isSure ? (reply.value as Item[]) : null;
   }
 
   #connect(): boolean {

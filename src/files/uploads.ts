@@ -3,9 +3,11 @@
 import type { HearsayError } from '../base/errors.js';
 import { LIMITS } from '../base/limits.js';
 import type { QueuedUpdate } from '../offline/api.js';
+import type { ScopedFile } from './api.js';
 import { Attempts, type FilesContext } from './context.js';
-import { type Change, failureOf, type HeldFile } from './held-files.js';
+import { type Change, failureOf, type HeldFile, nameOf } from './held-files.js';
 import { isErased, requestFor, sendFile } from './pieces.js';
+import { scopesLacking, strandedError } from './stranded.js';
 
 const FAILED_PAUSE_MS = 15_000;
 const UNNAMED_PAUSE_MS = 300_000;
@@ -27,6 +29,14 @@ export class Uploads {
 
   attemptsAt(name: string): Attempts | undefined {
     return this.#attempts.get(name);
+  }
+
+  /** Returns the attempts at a file whose row has reached this scope without the bytes. */
+  strandedAs(target: ScopedFile): Attempts | undefined {
+    return this.#context.held
+      .copiesOf(target.file.hash)
+      .map(({ name }) => this.#attempts.get(name))
+      .find((attempts) => attempts?.strandedAs.includes(nameOf(target)));
   }
 
   /** Forgets what the cluster has said of a new update's files. It may delete a cached file before the update arrives. */
@@ -104,8 +114,10 @@ export class Uploads {
     const { outcome } = await ask(requestFor(user, each, { action: 'write' }));
     // Without a cluster's id, the device's own update has raised the question, and that update may have moved the row.
     if (outcome === 'unnamed' && (each.clusterId || (await unnamedOf([])) === null)) return;
-    if (isClosed()) return;
-    if (outcome !== 'done' && outcome !== 'unnamed') await this.#makeUnsent(each);
+    const lacking = outcome === 'unnamed' ? await scopesLacking(this.#context, each) : [];
+    if (lacking === null || isClosed()) return;
+    if (outcome === 'unnamed' ? lacking.length > 0 : outcome !== 'done')
+      await this.#makeUnsent(each);
     await held.mark(each, { clusterId });
   }
 
@@ -164,10 +176,26 @@ export class Uploads {
     const clusterId = this.#context.clusterId();
     const outcome = await sendFile({ ...this.#context, onProgress }, each, blob);
     if (isClosed()) return;
+    if (outcome === 'unnamed') await this.#expectNotStranded(each, attempts);
     if (outcome === 'done') await held.cache(each, blob, clusterId);
     else if (await this.#keepsUnnamed(each, attempts)) return;
     if (!isClosed()) await held.delete(({ name }) => name === each.name);
     this.#attempts.delete(each.name);
+  }
+
+  /** Throws HearsayError REFUSED while a row of another scope lacks this file's bytes. The file then stays unsent. */
+  async #expectNotStranded(each: HeldFile, attempts: Attempts): Promise<void> {
+    // No update of this store has named the file.
+    if (each.uses === 0 && each.wasUsed !== true) return;
+    const lacking = await scopesLacking(this.#context, each);
+    // Without a sure answer, the last report stands.
+    const { strandedAs, error } = attempts;
+    if (lacking === null && strandedAs.length > 0 && error !== null) throw error;
+    attempts.strandedAs = (lacking ?? []).map((target) => nameOf(target));
+    const [first] = lacking ?? [];
+    if (first === undefined) return;
+    if (each.unnamedAtMs !== undefined) await this.#context.held.mark(each, NAMED);
+    throw strandedError(first);
   }
 
   /** Marks a file that no row names. Returns false once the device has kept it long enough. */

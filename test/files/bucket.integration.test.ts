@@ -4,16 +4,28 @@ import { createHash, randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
 import http from 'node:http';
+import http2 from 'node:http2';
 import type { AddressInfo, LookupFunction } from 'node:net';
 import { join } from 'node:path';
 import { expect } from 'chai';
+import { reservePort } from '../../lab/processes/ports.js';
 import { until } from '../../lab/processes/until.js';
-import { describeFile, uploadFile } from '../../src/index.js';
+import {
+  connect,
+  createToken,
+  describeFile,
+  fileUrl,
+  startCluster,
+  uploadFile,
+} from '../../src/index.js';
+import { drawSecret } from '../../src/platform/access/shared-keys.js';
 import { bucketAccessOf } from '../../src/server/files/s3/access.js';
 import { Bucket } from '../../src/server/files/s3/bucket.js';
 import { read } from '../docs/pages.js';
+import { nginxPath, startNginx } from '../integration/support/nginx.js';
 import { runCommand } from '../tools/cli/run-command.js';
 import { urlOf } from './either-store.js';
+import { service } from './photos-service.js';
 import {
   add,
   ANN,
@@ -114,6 +126,83 @@ describe('files in a mock of S3', function () {
       true);
     await expectStored(ann, blob);
     expect(gets()).to.equal(2);
+  });
+
+  it('get an error status if their first bytes cannot be read', async () => {
+    const { store, url, ann } = await withCluster();
+    const [large, small] = [
+      await describeFile(await add(ann)),
+      await describeFile(await add(ann, photo(99))),
+    ];
+    const answerFor = async ({ hash }: { hash: string }): Promise<string> => {
+      const response = await fetch(urlOf(url, hash));
+      return `${response.status} ${await response.text()}`;
+    };
+    store.before = ({ method }, response) =>
+      method === 'GET' && fail(response, 403, 'InvalidObjectState');
+    expect(await answerFor(large)).to.match(/^4\d\d .*REFUSED.*archive class/);
+    store.before = ({ method }, response) =>
+      method === 'GET' && fail(response, 403, 'AccessDenied');
+    expect(await answerFor(large)).to.match(/^503 .*AccessDenied/);
+    store.before = (_request, response) => response.end(randomBytes(99));
+    expect(await answerFor(small)).to.match(/^503 .*damaged/);
+  });
+
+  it('reach every image of a gallery through nginx, which keeps its front end and logs no secret', async function () {
+    if (nginxPath === undefined) return this.skip();
+    const keyFile = join(newFolder(), 'tokens.key');
+    writeFileSync(keyFile, drawSecret(), { mode: 0o600 });
+    const store = await objectStore();
+    Object.assign(process.env, keysFor(store.port));
+    const options = {
+      service,
+      replicas: 1,
+      dataDir: newFolder(),
+      fileStore: 's3://photos/app',
+      tokenKey: keyFile,
+    };
+    const { frontends } = closedLater(await startCluster(options));
+    const token = await createToken({ keyFile, user: 'ann' });
+    const ann = closedLater(await connect(frontends, { token }));
+    const pathOf = async (blob: Blob) =>
+      (await fileUrl(ann, await describeFile(blob), ...ANN)).replace(/^http:..[^/]+/, '');
+    const [good, cold] = [await add(ann, photo(6e5)), await add(ann)];
+    const [goodPath, coldPath] = [await pathOf(good), await pathOf(cold)];
+    const { hash } = await describeFile(cold);
+    store.before = ({ method, url }, response) =>
+      method === 'GET' && url?.includes(hash) && fail(response, 403, 'InvalidObjectState');
+    const nginx = await startNginx({
+      frontends: [`127.0.0.1:${await reservePort()}`, ...frontends],
+    });
+    closedLater({ close: () => nginx.stop() });
+    const load = (browser: http2.ClientHttp2Session, path: string) =>
+      new Promise<http2.IncomingHttpHeaders & { bytes: number }>((resolve) => {
+        const answer = { bytes: 0 };
+        browser
+          .request({ ':path': path })
+          .on('response', (headers) => Object.assign(answer, headers))
+          .on('data', ({ length }: Buffer) => (answer.bytes += length))
+          .on('error', () => {})
+          .on('close', () => resolve(answer as http2.IncomingHttpHeaders & { bytes: number }));
+      });
+    const browsers = [1, 2, 3].map(() => closedLater(http2.connect(nginx.url, { ca: nginx.ca })));
+    await Promise.all(browsers.map((browser) => once(browser, 'remoteSettings')));
+    await Promise.all(
+      browsers.map((browser) => load(browser, `/v1/watch/none?access_token=${token}`)),
+    );
+    const answers = await Promise.all(
+      browsers.flatMap((browser) =>
+        Array.from({ length: 70 }, (_, at) => load(browser, at % 10 === 0 ? coldPath : goodPath)),
+      ),
+    );
+    const whole = answers.filter(({ bytes, vary }) => bytes === good.size && vary === 'Origin');
+    expect(whole).to.have.length(3 * 63);
+    expect(answers.filter((answer) => String(answer[':status']).startsWith('4'))).to.have.length(
+      3 * 7,
+    );
+    expect(nginx.logs())
+      .to.include('/v1/files/')
+      .and.not.to.match(/ticket=|access_token=/);
   });
 
   it('come whole if the answer to a range does not show its beginning', async () => {

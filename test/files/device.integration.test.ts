@@ -71,8 +71,8 @@ describe('the files of a device', function () {
     await ann.store.withdraw(ann.store.status.get().pending.at(-1)?.id ?? '');
     await ann.store.update('attach', { team: 'ann', id: 'a', image: null });
     await addFile(ann.store, abandoned, ...ANN);
-    const image = await addFile(ann.store, elsewhere, ...ANN);
-    await ann.store.update('attach', { team: 'ann+bob', id: 'c', image });
+    await addFile(ann.store, elsewhere, ...ANN);
+    await ann.attach('ann+bob', 'c', elsewhere);
     await ann.drain();
     expect(ann.files().unattached).to.have.length(4);
     return { ann, office, blobs };

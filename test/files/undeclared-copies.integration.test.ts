@@ -3,9 +3,10 @@
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { z } from 'zod';
+import { until } from '../../lab/processes/until.js';
 import { onDevice } from '../../src/device-node.js';
 import { defineService, describeFile, downloadFile, file, uploadFile } from '../../src/index.js';
-import { keepFile, openStore, withFiles } from '../../src/offline-node.js';
+import { addFile, keepFile, openStore, watchFile, withFiles } from '../../src/offline-node.js';
 import { urlOf, userAt } from './either-store.js';
 import {
   ANN,
@@ -99,6 +100,42 @@ describe('a reference in another scope', function () {
       const response = await fetch(shared);
       if (follows) await expectSame(response, blob);
       else expect(response.status).to.equal(503);
+    });
+
+  for (const isUploaded of [false, true])
+    it(`stays unsent if its ${isUploaded ? 'uploaded' : 'unsent'} file has left the old scope, until it is added again`, async () => {
+      const { url, blob: uploaded } = await withPhoto();
+      const blob = isUploaded ? uploaded : photo(99);
+      const relay = await relayTo(url);
+      const options = { storage: join(newFolder(), 'ann'), user: 'ann', files: withFiles() };
+      const first = closedLater(await openStore(relay.url, options));
+      const row = { team: 'ann', id: isUploaded ? 'a' : 'b', image: await describeFile(blob) };
+      if (isUploaded) await keepFile(first, row.image, ...ANN);
+      relay.set(false);
+      if (!isUploaded) {
+        await addFile(first, blob, ...ANN);
+        await first.update('write', { ...row, table: 'photos', removes: false, to: 'ann' });
+      }
+      await first.update('write', { ...row, table: 'log', removes: true, to: 'ann+eve' });
+      relay.set(true);
+      await until('the report', async () => first.status.get().error?.code === 'REFUSED');
+      await first.close();
+
+      const store = closedLater(await openStore(relay.url, options));
+      const target = ['ofTeam', { team: 'ann+eve' }] as const;
+      const shown = watchFile(store, row.image, ...target);
+      closedLater({ close: shown.subscribe(() => {}) });
+      await until('the state unsent', async () => shown.get().state === 'unsent');
+      expect(store.status.get().files?.unsent[0]?.error?.message).to.match(
+        /"ann\+eve".*acceptsCopies/,
+      );
+      const shared = urlOf(url, row.image.hash, 'ann+eve', 'eve');
+      expect((await fetch(shared)).status).to.equal(503);
+
+      await addFile(store, blob, ...target);
+      await until('the upload', async () => store.status.get().files?.unsent.length === 0);
+      await expectSame(await fetch(shared), blob);
+      expect(shown.get().error).to.equal(null);
     });
 
   it('gets its bytes by an upload to that scope', async () => {

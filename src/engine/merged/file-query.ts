@@ -2,8 +2,9 @@
 
 import type { Claims } from '../../base/claims.js';
 import { HearsayError } from '../../base/errors.js';
-import { FILE_HASH, type FileGrant } from '../../base/file-reference.js';
+import { FILE_HASH, type FileGrant, type NamingScope } from '../../base/file-reference.js';
 import { LIMITS } from '../../base/limits.js';
+import type { ScopePrefix } from '../../base/rows/rows-query.js';
 import { alternatives, show } from '../../base/text/phrases.js';
 import type { Database, SqlValue } from '../../platform/ports/database.js';
 import {
@@ -44,7 +45,7 @@ export function answerFile(
   reader: Reader,
   { args, user }: { readonly args: Args; readonly user: string },
   claims: Claims | undefined,
-): FileGrant | null | string[] | string[][] {
+): FileGrant | null | string[] | string[][] | NamingScope[] {
   const admit: Admit = ({ scope, prefix }) =>
     reader.scopes?.admit(reader.db, scope, prefix, user, claims);
   if ('movesOf' in args) {
@@ -54,6 +55,7 @@ export function answerFile(
       return places.length === 1 ? [] : [places.map((place) => fileIdOf(move.file, place))];
     });
   }
+  if ('scopesOf' in args) return scopesOf(reader, args['scopesOf'], judgeOf(admit));
   return 'unnamedOf' in args
     ? unnamedOf(reader, args['unnamedOf'], judgeOf(admit))
     : grantOf(reader, args, admit);
@@ -100,6 +102,20 @@ function unnamedOf(
     const places = placesNaming(db, columns, hash);
     return places.length < NAMING_ROWS && !places.some(mayRead);
   });
+}
+
+/** Returns the scopes that name a hash, as far as the caller may read them. */
+function scopesOf(
+  { db, scopes }: Reader,
+  hash: unknown,
+  mayRead: (place: Place) => boolean,
+): NamingScope[] {
+  return placesNaming(db, fileColumnsOf(scopes), hashIn(hash))
+    .filter(mayRead)
+    .map(({ scope, prefix }) => ({
+      scope: scope.name,
+      key: scope.fieldsOf(prefix as ScopePrefix),
+    }));
 }
 
 function grantOf({ db, scopes }: Reader, args: Args, admit: Admit): FileGrant | null {

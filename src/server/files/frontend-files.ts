@@ -9,12 +9,15 @@ import { RequestEnd } from '../../base/request-signal.js';
 import { fileIdOf } from '../../engine/merged/file-columns.js';
 import { placeIn } from '../../engine/merged/file-query.js';
 import type { Scope } from '../../engine/merged/scope.js';
+import type { HttpRequest } from '../../platform/ports/transport.js';
 import type { Past } from '../../timestamp/past.js';
 import { VectorTimestamp } from '../../timestamp/vector-timestamp.js';
 import type { Arguments, ClientUpdate } from '../../wire/messages.js';
 import type { ClientFile, FileReply, StoredFile } from '../../wire/messages/files.js';
 import type { Sender } from '../frontend/admission.js';
 import type { FilesHost, FilesPart } from '../frontend/files-part.js';
+import { expectOpen } from '../http/request.js';
+import { DownloadGate } from './download-gate.js';
 import { FollowedUpdates } from './followed-updates.js';
 import { Holders } from './holders.js';
 import { isFileId } from './file-ids.js';
@@ -34,15 +37,19 @@ export class FrontendFiles implements FilesPart {
   readonly holders: Holders;
   readonly updates: FollowedUpdates;
   readonly tickets: Tickets;
+  readonly downloads: DownloadGate;
   readonly #host: FilesHost;
   readonly #init: FrontendFilesInit;
   readonly #waiting: (() => void)[] = [];
   #running = 0;
+  /** The waiting and running pieces, apart from those of HTTP downloads. */
+  #limited = 0;
 
   constructor(host: FilesHost, init: FrontendFilesInit) {
     this.#host = host;
     this.#init = init;
     this.tickets = init.tickets;
+    this.downloads = new DownloadGate(host.scheduler);
     this.updates = new FollowedUpdates(host.scheduler, (...update) => this.#follow(...update));
     const replicasFor: FilesHost['replicasFor'] = (id) => {
       const links = host.replicasFor(id).filter((link) => host.links.supports(link, 'files'));
@@ -56,13 +63,21 @@ export class FrontendFiles implements FilesPart {
   }
 
   /** Checks no right. */
-  readonly ask: Ask = (request) => this.#inTurn(() => this.holders.ask(request));
+  readonly ask: Ask = (request) => this.#ifRoom(() => this.holders.ask(request));
+
+  /** Reads a piece for an HTTP download that has begun. A browser repeats no image, so no limit refuses the piece. */
+  askFor(download: HttpRequest, request: StoredFile): Promise<FileReply> {
+    return this.#inTurn(async () => {
+      expectOpen(download);
+      return this.holders.ask(request);
+    });
+  }
 
   /** The driver has checked that only an operator sends `stored-file`. */
   answer(request: ClientFile | StoredFile, sender: Sender): Promise<FileReply> {
     if (request.kind === 'stored-file') return this.ask(request);
     const { action, file, user } = request;
-    return this.#inTurn(async () => {
+    return this.#ifRoom(async () => {
       const grant = await this.grant(file, user, sender);
       if (action === 'url') {
         if (grant === null) return replyOf('unnamed');
@@ -128,12 +143,17 @@ export class FrontendFiles implements FilesPart {
     return answer.value;
   }
 
+  async #ifRoom(work: () => Promise<FileReply>): Promise<FileReply> {
+    if (this.#limited >= LIMITS.filePieces + LIMITS.waitingFilePieces)
+      throw new HearsayError('OVERLOADED', 'too many files are in transit: try again in 1 s');
+    this.#limited++;
+    return this.#inTurn(work).finally(() => this.#limited--);
+  }
+
   /** Updates share the links to the replicas, so only a few pieces travel at a time. */
   async #inTurn(work: () => Promise<FileReply>): Promise<FileReply> {
     if (this.#running < LIMITS.filePieces) this.#running++;
-    else if (this.#waiting.length < LIMITS.waitingFilePieces)
-      await new Promise<void>((resolve) => void this.#waiting.push(resolve));
-    else throw new HearsayError('OVERLOADED', 'too many files are in transit: try again in 1 s');
+    else await new Promise<void>((resolve) => void this.#waiting.push(resolve));
     try {
       return await work();
     } finally {

@@ -1,29 +1,20 @@
 /** Answers `/v1/files/SCOPE/HASH?args=KEY`: downloads with ranges, uploads that resume, and URLs that need no token. */
 
-import { createHash } from 'node:crypto';
 import { HearsayError } from '../../base/errors.js';
-import { FILE_URL_MS, type FileGrant, inertType } from '../../base/file-reference.js';
+import { FILE_URL_MS, type FileGrant } from '../../base/file-reference.js';
 import { LIMITS } from '../../base/limits.js';
 import type { HttpAnswer, HttpRequest } from '../../platform/ports/transport.js';
 import { errorAnswer, jsonAnswer } from '../http/answers.js';
 import { expectRoom } from '../http/api.js';
 import { argumentsIn, expectOpen, readOptions, userOf } from '../http/request.js';
-import { checkedPieces } from './checksums.js';
 import type { FrontendFiles } from './frontend-files.js';
-import { type Ask, NO_BYTES, readPiece, requestOf } from './pieces.js';
+import { download } from './http-download.js';
+import { type Ask, NO_BYTES, requestOf } from './pieces.js';
 
 const METHODS = ['GET', 'HEAD', 'PUT', 'POST'];
-const READ_AHEAD = 3;
 
 const invalid = (message: string, status: number, headers = {}): HttpAnswer =>
   errorAnswer(new HearsayError('INVALID', message), headers, status);
-
-const awaited = (): HearsayError =>
-  new HearsayError(
-    'UNAVAILABLE',
-    'no reachable member has the bytes of this file yet: try again after its upload',
-    { definite: true },
-  );
 
 /** `folder` has the files of a replica in this process. Rejects with HearsayError. */
 export async function answerFileRequest(
@@ -51,7 +42,7 @@ export async function answerFileRequest(
     const { grant, leftS } = files.tickets.read(options.ticket, scope, hash);
     expectRoom(request);
     return download(
-      { ask, request, folder },
+      { files, request, folder },
       grant,
       `private, max-age=${Math.floor(leftS)}, immutable`,
     );
@@ -64,7 +55,7 @@ export async function answerFileRequest(
   if (link) return jsonAnswer(files.tickets.linkTo(scope, grant, options.validMs ?? FILE_URL_MS));
   // No logout could clear a browser's cache.
   return isDownload
-    ? download({ ask, request, folder }, grant, 'no-store')
+    ? download({ files, request, folder }, grant, 'no-store')
     : upload(ask, grant, request);
 }
 
@@ -121,105 +112,5 @@ async function* inPieces(body: HttpRequest['body']): AsyncGenerator<Uint8Array> 
     void (async () => {
       while ((await next()) !== undefined);
     })();
-  }
-}
-
-interface Download {
-  readonly ask: Ask;
-  readonly request: HttpRequest;
-  readonly folder: string | undefined;
-}
-
-/** Older programs read only `filename`, which must be plain ASCII. */
-function dispositionOf(name: string): string {
-  const encoded = encodeURIComponent(name.toWellFormed()).replace(
-    /['()*]/g,
-    (sign) => `%${sign.charCodeAt(0).toString(16)}`,
-  );
-  const plain = name.replace(/^\.|[^\w .,()+-]/g, '_');
-  return `attachment; filename="${plain}"; filename*=UTF-8''${encoded}`;
-}
-
-async function download(
-  { ask, request, folder }: Download,
-  grant: FileGrant,
-  caching: string,
-): Promise<HttpAnswer> {
-  const { id, bytes, type, hash, name = hash } = grant;
-  const tag = `"${hash}"`;
-  const { 'if-range': ifRange = tag, 'if-none-match': known = '' } = request.headers;
-  const range = ifRange === tag ? rangeIn(String(request.headers['range']), bytes) : null;
-  const [start, end] = range ?? [0, bytes];
-  if (range !== null && start >= end)
-    return invalid(`the file has ${bytes} bytes`, 416, { 'Content-Range': `bytes */${bytes}` });
-  if ((await readPiece(ask, id, 0, 0)) === null) throw awaited();
-  const contentType = inertType(type);
-  const cache = { ETag: tag, 'Cache-Control': caching };
-  if (String(known).includes(tag))
-    return {
-      status: 304,
-      contentType,
-      body: '',
-      headers: { ...cache, 'Content-Length': String(bytes) },
-    };
-  async function* content(): AsyncGenerator<Uint8Array> {
-    let sent = 0;
-    for await (const piece of folder === undefined ? [] : checkedPieces(folder, id, start, end)) {
-      expectOpen(request);
-      sent += piece.length;
-      yield piece;
-    }
-    if (sent === end - start) return;
-    // The hash of the other copy needs its beginning too.
-    for await (const piece of relayed(ask, grant, start, end)) {
-      if (sent < piece.length) yield piece.subarray(sent);
-      sent = Math.max(0, sent - piece.length);
-    }
-  }
-  return {
-    status: range === null ? 200 : 206,
-    contentType,
-    body: '',
-    content: content(),
-    headers: {
-      ...cache,
-      'Content-Length': String(end - start),
-      'Content-Disposition': dispositionOf(name),
-      'Content-Security-Policy': "default-src 'none'; sandbox",
-      'X-Content-Type-Options': 'nosniff',
-      'Accept-Ranges': 'bytes',
-      ...(range !== null && { 'Content-Range': `bytes ${start}-${end - 1}/${bytes}` }),
-    },
-  };
-}
-
-/** Returns null for anything but one range, and the answer then has the whole file. */
-function rangeIn(header: string, bytes: number): [start: number, end: number] | null {
-  const [, first, last] = /^bytes=(\d*)-(\d*)$/.exec(header) ?? [];
-  if (first) return [Number(first), last ? Math.min(bytes, Number(last) + 1) : bytes];
-  return last ? [Math.max(0, bytes - Number(last)), bytes] : null;
-}
-
-/** Withholds the last piece of a whole file that has another hash, so the client sees a failed download. */
-async function* relayed(
-  ask: Ask,
-  { id, bytes, hash }: FileGrant,
-  start: number,
-  end: number,
-): AsyncGenerator<Uint8Array> {
-  const running = end - start === bytes ? createHash('sha256') : null;
-  const ahead: Promise<Uint8Array | null>[] = [];
-  for (let offset = start; offset < end || ahead.length > 0; ) {
-    for (; offset < end && ahead.length < READ_AHEAD; offset += LIMITS.filePieceBytes) {
-      const reading = readPiece(ask, id, offset, end);
-      reading.catch(() => {});
-      ahead.push(reading);
-    }
-    const piece = await ahead.shift();
-    if (!piece) throw awaited();
-    running?.update(piece);
-    if (ahead.length === 0 && running !== null && running.digest('hex') !== hash)
-      throw new HearsayError('UNAVAILABLE', `the stored file ${id} is damaged`);
-    yield piece;
   }
 }

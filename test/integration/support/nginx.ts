@@ -2,7 +2,7 @@
 
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
@@ -34,6 +34,8 @@ export interface Nginx {
   /** The authority of nginx's certificate, as PEM and as a file. */
   readonly ca: string;
   readonly caFile: string;
+  /** The text of the access log and the error log. */
+  logs(): string;
   stop(): Promise<void>;
 }
 
@@ -71,6 +73,8 @@ export async function startNginx(init: NginxInit): Promise<Nginx> {
     port,
     ca: authority.cert,
     caFile: join(folder, 'ca.pem'),
+    logs: () =>
+      ['hearsay.log', 'error.log'].map((name) => readFileSync(join(folder, name))).join(''),
     async stop() {
       child.kill('SIGKILL');
       await exited;

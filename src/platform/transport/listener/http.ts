@@ -219,8 +219,9 @@ export class HttpConnection {
       headers['Access-Control-Expose-Headers'] = answer.headers?.['ETag']
         ? EXPOSED_OF_FILE
         : EXPOSED;
-      headers['Vary'] = 'Origin';
     }
+    // An `<img>` sends no origin, and a later `fetch` must not get that answer from the cache.
+    if (origin !== null || headers['Cache-Control'] !== 'no-store') headers['Vary'] = 'Origin';
     return response.writeHead(answer.status, headers);
   }
 }
@@ -354,6 +355,8 @@ async function sendContent(
   { limit }: HttpDeadlines,
 ): Promise<void> {
   const { socket } = response.req;
+  // A proxy takes a connection that closes before the header for a dead server.
+  response.flushHeaders();
   try {
     for await (const piece of content) {
       if (socket.destroyed) return;
