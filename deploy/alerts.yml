@@ -59,6 +59,15 @@ groups:
           summary: 'Failed updates wait for an operator: {{ $value }}'
           description: List them with `hearsay failed`. Fix the service and retry them, or discard them.
 
+      - alert: HearsayOrphans
+        expr: max by (job) (hearsay_orphan_rows) > 0
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'Rows have lost their parent: {{ $value }}'
+          description: '`hearsay status` prints a statement that lists them. Restore the parents, or change or remove those rows.'
+
       - alert: HearsayUpdatesUnsettled
         expr: hearsay_unsettled_updates > 0
         for: 1m

@@ -57,14 +57,15 @@ const MAY_IMPORT = {
   'engine/merged': engine('environment compat contract sql'),
   'engine/sqlite': `${engine('environment sql merged')} ${DATABASES}`,
   // Kysely is optional, so only `hearsay/kysely` may load it.
-  'engine/typed': 'base platform/ports type:engine engine/sql engine/merged zod kysely',
+  'engine/typed':
+    'base platform/ports type:engine engine/contract engine/sql engine/merged zod kysely',
   'engine/scopes': engine('environment merged'),
   'engine/guard': engine('environment sql merged'),
   'engine/spare': engine('merged'),
   'engine/recorded': engine('contract calls sql merged guard spare'),
   'engine/releases': engine('environment contract sql merged guard spare recorded'),
   'engine/compat/service': engine('merged releases'),
-  'engine/compat/earlier-replica': engine('recorded'),
+  'engine/compat/earlier-replica': engine('merged recorded'),
   'engine/service': engine(
     'environment compat contract calls csv sql merged guard spare recorded releases',
   ),

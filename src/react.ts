@@ -25,9 +25,11 @@ import type {
   QueryState,
   QueueOptions,
   Readable,
+  ScopeName,
   Store,
   StoreStatus,
   UpdateId,
+  WithScopes,
 } from './offline/api.js';
 import { ArgumentDamper, isAnswered } from './offline/argument-damper.js';
 import { LatestProps } from './offline/latest-props.js';
@@ -92,11 +94,11 @@ export interface Hooks<Known extends Operations, Props = unknown> {
 }
 
 /** Apart from `Hooks`, which programs may implement themselves. */
-export interface FileHooks {
+export interface FileHooks<Names extends string = string> {
   /** Loads a file that a row of this scope names. The store needs the option `files`. */
-  readonly useFile: (
+  readonly useFile: <Given extends string = string>(
     file: FileReference | null | undefined,
-    scope: string,
+    scope: ScopeName<Names, Given>,
     key: ScopeKey,
   ) => FileState;
 }
@@ -136,9 +138,13 @@ const nothing = (): null => null;
  * The provider calls `open` for each new user, and never on a server. A function among the props calls the latest
  * function of that name, so a token function stays current.
  */
-export function createHooks<Known extends Operations, Props = unknown>(
-  open: (user: string, props: Props) => Promise<Store<Known>>,
-): Hooks<Known, Props> & FileHooks {
+export function createHooks<
+  Known extends Operations,
+  Props = unknown,
+  Names extends string = string,
+>(
+  open: (user: string, props: Props) => Promise<Store<Known> & WithScopes<Names>>,
+): Hooks<Known, Props> & FileHooks<Names> {
   if (typeof open !== 'function') {
     const message = 'createHooks takes a function, as in createHooks((user) => openStore(…))';
     throw new HearsayError('INVALID', message);
@@ -241,7 +247,7 @@ export function createHooks<Known extends Operations, Props = unknown>(
   }
 
   const hooks: unknown = { StoreProvider, useQuery, useUpdate, useFile, useStatus, useStore };
-  return hooks as Hooks<Known, Props> & FileHooks;
+  return hooks as Hooks<Known, Props> & FileHooks<Names>;
 }
 
 /** Returns null during hydration, as on the server, even if the store is already open. */

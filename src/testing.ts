@@ -8,13 +8,15 @@ import { HearsayError } from './base/errors.js';
 import { upgradeService } from './engine/compat/service.js';
 import type { Service } from './engine/service/define.js';
 import { noteFormatters } from './engine/environment/formatters.js';
+import type { ServiceWorkload } from '../lab/own-service/play.js';
 import type { Workload } from './tools/kit/workload.js';
 
 export { checkConvergence } from './tools/kit/check-convergence.js';
 export type { ConvergenceOptions } from './tools/kit/check-convergence.js';
 export type { Random } from './base/random.js';
 export type { ConvergenceSummary, RandomUpdate } from './tools/kit/convergence/kit.js';
-export type { AskOf, PromisesOf, UpdateOf, Workload } from './tools/kit/workload.js';
+export type { DoneUpdate } from './tools/kit/earlier-updates.js';
+export type { AskOf, DoneOf, PromisesOf, UpdateOf, Workload } from './tools/kit/workload.js';
 
 // A test imports this module before its service, whose file may construct formatters.
 noteFormatters();
@@ -37,7 +39,7 @@ export interface SimulationSummary {
   readonly queries: number;
   /** Times that a replica died, a link was cut, a clock went wrong, and so on. */
   readonly faults: number;
-  /** Each place at which the service has called `refuse` and then let the call pass. Absent if there is none. */
+  /** Each update that has never succeeded, each reference with orphans, and each `refuse` that let its call pass. Absent if there is none. */
   readonly warnings?: readonly string[];
 }
 
@@ -58,15 +60,17 @@ export async function simulate<Known extends Service>(
   const first = wholeNumber('seed', options.seed ?? 1, 0);
   const count = wholeNumber('seeds', options.seeds ?? (options.seed === undefined ? SEEDS : 1), 1);
   const { playService } = await import('../lab/own-service/play.js');
+  const { WorkloadNotes } = await import('./tools/kit/earlier-updates.js');
   const { trappingLeftovers } = await import('./tools/kit/leftover-trap.js');
   const { limitingCalls } = await import('./tools/kit/time-limit.js');
   const sum = { seeds: 0, updates: 0, denied: 0, queries: 0, faults: 0 };
   let refusal: string | null = null;
   const summary = await trappingLeftovers<SimulationSummary>(async (watch) => {
     const watched = watch(upgradeService(service));
+    const notes = new WorkloadNotes(watched, workload.allowOrphans);
     for (let seed = first; seed < first + count; seed++) {
       const played = await limitingCalls(watched, (limited) =>
-        playService(limited, workload, seed),
+        playService(limited, workload as unknown as ServiceWorkload, seed, notes),
       );
       sum.seeds++;
       sum.updates += played.updates;
@@ -75,7 +79,10 @@ export async function simulate<Known extends Service>(
       sum.faults += played.faults;
       refusal ??= played.refusal;
     }
-    return sum;
+    const { warnings } = notes;
+    if (warnings.length === 0 || sum.updates === 0) return sum;
+    for (const warning of warnings) process.emitWarning(warning, 'HearsayWarning');
+    return { ...sum, warnings };
   }, workload.allowLeftovers);
   if (sum.updates > 0) return summary;
   throw new HearsayError(

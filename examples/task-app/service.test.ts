@@ -20,6 +20,8 @@ const workload: Workload<typeof service> = {
       { user, operation: 'rename', args: { nickname: random.pick(['ace', 'bee']) } },
     ]);
   },
+  // A star can cross the removal of its task. The query `list` shows no such star.
+  allowOrphans: true,
 };
 
 test('replicas agree, whichever update they hear of first', () =>

@@ -18,6 +18,9 @@ const thumbnail = file({ ...PHOTO_LIMITS, maxBytes: 200e3 })
 /** All users share this list, and nobody has to create it. */
 export const COMMON_LIST = 'everyone';
 
+/** A row with this reference needs its task, and is removed with it. */
+const OF_TASK = { columns: ['list', 'task'], table: 'tasks', onRemove: 'cascade' } as const;
+
 const { tables, kysely, all, get } = withKysely({
   tables: {
     lists: { ordering: 'forced', key: { list }, columns: { name } },
@@ -34,11 +37,11 @@ const { tables, kysely, all, get } = withKysely({
         assignee: z.string().nullable().default(null),
       },
     },
-    photos: { key: { list, task: id }, columns: { photo, thumbnail } },
+    photos: { key: { list, task: id }, columns: { photo, thumbnail }, references: [OF_TASK] },
     stars: {
       key: { list, task: id, user: z.string() },
       columns: { starred: z.boolean() },
-      removeBy: [['list', 'task']],
+      references: [OF_TASK],
     },
     // Only forced updates write this table. They run one after another, so a column can be unique.
     people: {
@@ -207,11 +210,7 @@ export const service = defineService({
       about: 'Remove a task',
       ordering: 'causal',
       args: z.object({ list, id }),
-      apply(db, { list, id }) {
-        db.remove('tasks', { list, id });
-        db.remove('photos', { list, task: id });
-        db.removeAll('stars', { list, task: id });
-      },
+      apply: (db, key) => db.remove('tasks', key),
     },
     take: {
       about: 'Take on a task that nobody else has taken',

@@ -6,7 +6,12 @@
 import type { Claims } from '../../src/base/claims.js';
 import { HearsayError } from '../../src/base/errors.js';
 import type { Random } from '../../src/base/random.js';
-import type { RandomUpdate } from '../../src/tools/kit/convergence/kit.js';
+import type {
+  DoneUpdate,
+  DoneUpdates,
+  RandomUpdate,
+  WorkloadNotes,
+} from '../../src/tools/kit/earlier-updates.js';
 import type { Service } from '../../src/engine/service/define.js';
 import type { ClientHost } from '../sim/hosts/client-host.js';
 import type { Movable } from '../sim/scene.js';
@@ -15,7 +20,10 @@ import type { World } from '../sim/world.js';
 export interface PersonInit {
   readonly world: World;
   readonly service: Service;
-  readonly makeUpdate: (random: Random) => RandomUpdate;
+  readonly makeUpdate: (random: Random, done: DoneUpdates) => RandomUpdate;
+  /** The updates of all clients that have succeeded, by operation. */
+  readonly done: Map<string, DoneUpdate[]>;
+  readonly notes: WorkloadNotes;
   readonly random: Random;
   readonly number: number;
   readonly thinkMs: number;
@@ -61,29 +69,37 @@ export class Person implements Movable {
   }
 
   async play(): Promise<void> {
-    const { world, random, thinkMs, isOver } = this.#init;
+    const { world, random, thinkMs, isOver, makeUpdate } = this.#init;
     while (!isOver()) {
       await world.pause(random.below(thinkMs));
       if (random.chance(1, 3)) await this.#ask();
-      else await this.#write();
+      else await this.write(makeUpdate(random, this.done));
     }
   }
 
-  async #write(): Promise<void> {
-    const { service, makeUpdate, random, seen, counts } = this.#init;
-    const { operation, args, user = '', claims } = makeUpdate(random);
+  readonly done: DoneUpdates = (operation) => this.#init.done.get(operation) ?? [];
+
+  /** Resolves with the reason why the update has not succeeded, or with null. */
+  async write({ operation, args, user = '', claims }: RandomUpdate): Promise<string | null> {
+    const { service, seen, counts, done, notes } = this.#init;
     checkDrawn(service, operation, args, user);
     for (const [name, value] of Object.entries(args)) {
       seen.set(name, [...(seen.get(name) ?? []), value].slice(-SEEN_MOST));
     }
     const { client } = (this.#host = this.#hostOf(user, claims));
     try {
-      await client.update(operation, args, { timeoutMs: TIMEOUT_MS });
+      const { id = '', result } = await client.update(operation, args, { timeoutMs: TIMEOUT_MS });
       counts.updates++;
+      done.set(operation, [...this.done(operation), { args, user, id, result }]);
+      notes.onOutcome(operation, true);
+      return null;
     } catch (error) {
       if (!(error instanceof HearsayError)) throw error;
       if (error.code === 'UNAUTHORIZED') counts.denied++;
       counts.refusal ??= `${operation} ${JSON.stringify(args)}: ${error.message}`;
+      // A fault of the simulation says nothing of the workload.
+      if (['REFUSED', 'UNAUTHORIZED'].includes(error.code)) notes.onOutcome(operation, false);
+      return error.message;
     }
   }
 

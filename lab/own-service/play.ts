@@ -5,7 +5,15 @@
 
 import { type Random, SeededRandom } from '../../src/base/random.js';
 import type { Source } from '../../src/platform/ports/source.js';
-import type { RandomUpdate } from '../../src/tools/kit/convergence/kit.js';
+import {
+  type DoneUpdate,
+  type DoneUpdates,
+  failedBeginning,
+  type FirstUpdate,
+  firstUpdateOf,
+  type RandomUpdate,
+  WorkloadNotes,
+} from '../../src/tools/kit/earlier-updates.js';
 import type { Service } from '../../src/engine/service/define.js';
 import type { Promises } from '../../src/tools/kit/convergence/promises.js';
 import { openSqlDatabase } from '../../src/engine/sqlite/sql-database.js';
@@ -23,7 +31,8 @@ import { type Happening, storyOf } from './story.js';
 import { type Finding, Witness } from './witness.js';
 
 export interface ServiceWorkload {
-  readonly makeUpdate: (random: Random) => RandomUpdate;
+  readonly makeUpdate: (random: Random, done: DoneUpdates) => RandomUpdate;
+  readonly begin?: readonly FirstUpdate[];
   readonly promises?: Promises;
   readonly source?: Source;
 }
@@ -58,8 +67,9 @@ export async function playService(
   service: Service,
   workload: ServiceWorkload,
   seed: number,
+  notes = new WorkloadNotes(service),
 ): Promise<Played> {
-  const run = new Run(service, workload, seed);
+  const run = new Run(service, workload, seed, notes);
   try {
     const finding = await run.play();
     if (finding === null) return run.played;
@@ -73,6 +83,7 @@ class Run {
   readonly #workload: ServiceWorkload;
   readonly #service: Service;
   readonly #seed: number;
+  readonly #notes: WorkloadNotes;
   readonly #random: Random;
   readonly #witness: Witness;
   readonly #counts: Counts = { updates: 0, denied: 0, queries: 0, refusal: null };
@@ -81,7 +92,8 @@ class Run {
   #beganMs = 0;
   #faults = 0;
 
-  constructor(service: Service, workload: ServiceWorkload, seed: number) {
+  constructor(service: Service, workload: ServiceWorkload, seed: number, notes: WorkloadNotes) {
+    this.#notes = notes;
     this.#service = service;
     this.#workload = workload;
     this.#seed = seed;
@@ -135,14 +147,16 @@ class Run {
     const random = this.#random;
     const isOver = (): boolean => this.#nowMs() >= PLAY_MS;
     const seen = new Map<string, unknown[]>();
+    const done = new Map<string, DoneUpdate[]>();
     const people = Array.from({ length: random.pick(PEOPLE) }, (_, index) => {
       const number = index + 1;
       return new Person({
         ...{ world, service: this.#service, makeUpdate: this.#workload.makeUpdate, number, seen },
         ...{ random: random.child(`client-${number}`), thinkMs: THINK_MS, isOver },
-        counts: this.#counts,
+        ...{ counts: this.#counts, done, notes: this.#notes },
       });
     });
+    await this.#begin(world, people[0] as Person);
     const faults = FAULTS.filter(({ replicasAtLeast }) => world.replicas.length >= replicasAtLeast)
       .filter(() => random.chance(1, 3))
       .map((kind) => this.#remembered(kind));
@@ -164,10 +178,22 @@ class Run {
       ...world.brokenRules(),
       ...(problem === null ? [] : [problem]),
     ];
-    if (wrong === undefined) return;
+    const { database } = world.replicas[0] ?? {};
+    if (wrong === undefined) return database ? this.#notes.onFinalState(database) : undefined;
     throw new Error(
       `seed ${this.#seed} shows a mistake of hearsay, not of ${this.#service.name}: ${wrong}`,
     );
+  }
+
+  /** Sends the fixed updates before any fault. Each reaches every replica, because the next update may have another user. */
+  async #begin(world: World, person: Person): Promise<void> {
+    for (const given of this.#workload.begin ?? []) {
+      const update = firstUpdateOf(given, person.done);
+      const reason = await person.write(update);
+      if (reason !== null) throw failedBeginning(update.operation, reason);
+      await converge(world, world.replicas, { isWhole: true });
+      this.#beganMs = world.scheduler.monotonicMs();
+    }
   }
 
   /** The same fault; when it is over is remembered with what it said. */

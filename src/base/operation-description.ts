@@ -24,6 +24,8 @@ export interface OperationDescription {
   readonly about: string;
   /** The arguments that the client gives, in the order in which the service names them. */
   readonly arguments: readonly ArgumentDescription[];
+  /** The former names of arguments that the operation still accepts, if it has any. */
+  readonly formerArguments?: readonly string[] | undefined;
   /** The operation needs no user. */
   readonly anonymous: boolean;
   /** The front end checks the update first, for its precondition or the service's permissions (rule A9). */

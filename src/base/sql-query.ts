@@ -35,6 +35,11 @@ export type SqlCell =
   | { readonly real: string }
   | { readonly blob: string };
 
+/** The `columns` of `table` hold the `key` of a row in `parent`. */
+export type SqlReference = Readonly<
+  Record<'table' | 'parent', string> & Record<'columns' | 'key', readonly string[]>
+>;
+
 export type SqlAnswer = {
   /** Names may repeat. */
   readonly columns: readonly string[];
@@ -44,6 +49,8 @@ export type SqlAnswer = {
   readonly warnings: readonly string[];
   /** In the list of tables: the types of each table's columns. Absent from replicas of 0.6.0 or earlier. */
   readonly types?: readonly (readonly string[])[];
+  /** In the list of tables, if any table declares a reference. */
+  readonly references?: readonly SqlReference[];
   /** Replaces the rows for the argument `onlyRewrite`: the checked statement, extended to hide deleted rows. */
   readonly rewritten?: string;
 };

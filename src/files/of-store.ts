@@ -2,7 +2,7 @@
 
 import { HearsayError } from '../base/errors.js';
 import type { FileReference, ScopeKey } from '../base/file-reference.js';
-import type { Operations, Readable, Store } from '../offline/api.js';
+import type { Operations, Readable, ScopeName, Store, WithScopes } from '../offline/api.js';
 import type { FileState, FileUrlOptions, TransferOptions } from './api.js';
 import type { StoreFiles } from './store-files.js';
 
@@ -10,30 +10,42 @@ import type { StoreFiles } from './store-files.js';
  * Stores a file on the device, and resolves with its reference for an update. The store sends the bytes once a row of
  * this scope names them. Rejects with HearsayError TOO_LARGE if the device is full.
  */
-export async function addFile<Known extends Operations>(
-  store: Store<Known>,
+export async function addFile<
+  Known extends Operations,
+  Names extends string = string,
+  Given extends string = string,
+>(
+  store: Store<Known> & WithScopes<Names>,
   blob: Blob,
-  scope: string,
+  scope: ScopeName<Names, Given>,
   key: ScopeKey,
 ): Promise<FileReference> {
   return filesOf(store).add(blob, scope, key);
 }
 
 /** Returns a file that a row of this scope names. The store loads the file while it has a subscriber. */
-export function watchFile<Known extends Operations>(
-  store: Store<Known>,
+export function watchFile<
+  Known extends Operations,
+  Names extends string = string,
+  Given extends string = string,
+>(
+  store: Store<Known> & WithScopes<Names>,
   file: FileReference,
-  scope: string,
+  scope: ScopeName<Names, Given>,
   key: ScopeKey,
 ): Readable<FileState> {
   return filesOf(store).watch({ file, scope, key });
 }
 
 /** Deletes an unsent or unattached file from the device. */
-export async function discardFile<Known extends Operations>(
-  store: Store<Known>,
+export async function discardFile<
+  Known extends Operations,
+  Names extends string = string,
+  Given extends string = string,
+>(
+  store: Store<Known> & WithScopes<Names>,
   file: FileReference,
-  scope: string,
+  scope: ScopeName<Names, Given>,
   key: ScopeKey,
 ): Promise<void> {
   return filesOf(store).discard({ file, scope, key });
@@ -43,10 +55,14 @@ export async function discardFile<Known extends Operations>(
  * Loads a file, and keeps it on the device for offline use, until `releaseFile`, a logout, or the removal of its last row.
  * Resolves once the device has the file, and waits meanwhile for a network. Rejects with HearsayError.
  */
-export async function keepFile<Known extends Operations>(
-  store: Store<Known>,
+export async function keepFile<
+  Known extends Operations,
+  Names extends string = string,
+  Given extends string = string,
+>(
+  store: Store<Known> & WithScopes<Names>,
   file: FileReference,
-  scope: string,
+  scope: ScopeName<Names, Given>,
   key: ScopeKey,
   options: TransferOptions = {},
 ): Promise<void> {
@@ -54,20 +70,28 @@ export async function keepFile<Known extends Operations>(
 }
 
 /** Returns a kept file to the cache, which may then evict it. */
-export async function releaseFile<Known extends Operations>(
-  store: Store<Known>,
+export async function releaseFile<
+  Known extends Operations,
+  Names extends string = string,
+  Given extends string = string,
+>(
+  store: Store<Known> & WithScopes<Names>,
   file: FileReference,
-  scope: string,
+  scope: ScopeName<Names, Given>,
   key: ScopeKey,
 ): Promise<void> {
   return filesOf(store).release({ file, scope, key });
 }
 
 /** Returns a short-lived URL of one file, for `<video>` or a link. It needs a network. Anybody who has the URL can read the file. */
-export async function fileUrl<Known extends Operations>(
-  store: Store<Known>,
+export async function fileUrl<
+  Known extends Operations,
+  Names extends string = string,
+  Given extends string = string,
+>(
+  store: Store<Known> & WithScopes<Names>,
   file: FileReference,
-  scope: string,
+  scope: ScopeName<Names, Given>,
   key: ScopeKey,
   options: FileUrlOptions = {},
 ): Promise<string> {

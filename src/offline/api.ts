@@ -14,7 +14,20 @@ type Args = Readonly<Record<string, unknown>>;
 export interface Operations {
   readonly queries: Queries;
   readonly updates: Updates;
+  /** Only the type matters. It lists the service's scopes. */
+  readonly scopeName?: string;
 }
+
+/** One of these names, or a text whose value the compiler does not know. */
+export type ScopeName<Names, Given> =
+  | NoInfer<Names>
+  | (string extends Given ? Given : never)
+  | (Given & NoInfer<Names>);
+
+/** Lets the compiler infer a store's scopes, even if the store's type is generic. */
+export type WithScopes<Names extends string> =
+  | Store<Operations & { readonly scopeName?: Names }>
+  | object;
 
 type AnyOperations = {
   readonly queries: Readonly<Record<string, { readonly args: Args; readonly value: unknown }>>;

@@ -257,10 +257,16 @@ export function fields<Value extends object>(
   };
 }
 
+export interface Wording {
+  readonly message: string;
+  /** Only for a missing parent (rule N20). */
+  readonly issues?: readonly ArgumentIssue[];
+}
+
 type OutcomeOf<Bare extends string, Worded extends string, Counted extends string> =
   | { readonly kind: 'value'; readonly value: unknown }
-  | { readonly kind: 'refused'; readonly message: string }
-  | (Worded extends unknown ? { readonly kind: Worded; readonly message: string } : never)
+  | ({ readonly kind: 'refused' } & Wording)
+  | (Worded extends unknown ? { readonly kind: Worded } & Wording : never)
   | (Counted extends unknown ? { readonly kind: Counted; readonly value: number } : never)
   | (Bare extends unknown ? { readonly kind: Bare } : never);
 
@@ -286,10 +292,16 @@ export function outcome<
   };
 }
 
-const encodeOutcome = (value: { kind: string; value?: unknown; message?: string }): unknown => [
-  value.kind,
-  value.message ?? value.value,
-];
+/** Since protocol 12, this stands for a `missing` outcome with issues. */
+const NO_PARENT = 'no-parent';
+
+const encodeOutcome = (
+  value: { kind: string; value?: unknown } & Partial<Wording>,
+  to: FrameWriter,
+): unknown =>
+  value.kind === 'missing' && value.issues !== undefined && to.version >= 12
+    ? [NO_PARENT, missingParent.encode(value as Wording, to)]
+    : [value.kind, value.message ?? value.value];
 
 function readOutcome<Bare extends string, Worded extends string, Counted extends string>(
   from: FrameReader,
@@ -301,6 +313,8 @@ function readOutcome<Bare extends string, Worded extends string, Counted extends
   if (kind === 'value') return { kind, value: from.value() };
   if (kind === 'refused' || worded.includes(kind as Worded))
     return { kind, message: longText.read(from) } as OutcomeOf<Bare, Worded, Counted>;
+  if (kind === NO_PARENT && worded.includes('missing' as Worded))
+    return missingParent.read(from) as OutcomeOf<Bare, Worded, Counted>;
   if (counted.includes(kind as Counted))
     return { kind, value: natural.read(from) } as OutcomeOf<Bare, Worded, Counted>;
   if (!bare.includes(kind as Bare)) reject('a kind of outcome', kind);
@@ -326,6 +340,8 @@ export const issues = since(
   ),
 );
 
+const missingParent = fields({ message: longText, issues }, 'missing') as Field<Wording>;
+
 const decline = fields({ code, message: longText, issues }, 'declined') as Field<
   { readonly kind: 'declined' } & Reason
 >;
@@ -342,7 +358,7 @@ export function outcomeOrDecline<
 ): Field<OutcomeOf<Bare, Worded, Counted> | ValueOf<typeof decline>> {
   return {
     encode: (value, to) =>
-      'code' in value ? [value.kind, decline.encode(value, to)] : encodeOutcome(value),
+      'code' in value ? [value.kind, decline.encode(value, to)] : encodeOutcome(value, to),
     read: (from) => {
       from.fields(2);
       const kind = from.value();

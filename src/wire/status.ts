@@ -53,6 +53,8 @@ export interface MemberStatus extends ProcessVersions {
   readonly spare?: SpareReport | null;
   /** The `unique` lists that stored rows break. Absent in the same cases. */
   readonly duplicates?: readonly DuplicatesReport[];
+  /** The references that stored rows break. Absent in the same cases. */
+  readonly orphans?: readonly OrphansReport[];
   /** The digest of the service's own files. Null or absent if it is unknown. */
   readonly serviceBuild?: string | null;
   /** In edition 3: the replicas of an earlier edition. Until their upgrade, updates are logged as calls (rule N5). */
@@ -221,6 +223,14 @@ export interface SpareReport {
   readonly rows: number;
   /** The count has stopped at `rows`. */
   readonly hasMore: boolean;
+}
+
+export interface OrphansReport {
+  readonly table: string;
+  readonly parent: string;
+  readonly rows: number;
+  /** Lists those rows. */
+  readonly sql: string;
 }
 
 export interface DuplicatesReport {

@@ -100,7 +100,7 @@ describe('catching up with a scope', function () {
     catchUp(copy, () => engine);
     const tables = new Map(SCOPE.tables.map(({ table }) => [table.name, table]));
     const ensure = (id: unknown) =>
-      recordWrites(tables, (db) =>
+      recordWrites(tables, 'writes', (db) =>
         (db as MergedDatabase<TableDefinitions>).ensure('issues', {
           ws: 'w',
           id: String(id),

@@ -76,6 +76,40 @@ describe('the defaults of a pending update', function () {
       expect(await rows.query('count')).to.equal(2);
     }));
 
+  it('stay if a later version renames them, so that a generated key stays as the page has shown it', () => {
+    const namedAs = (name: string, renamedArgs = {}): Service =>
+      defineService({
+        ...{ name: 'till', edition: 3 },
+        tables: { sales: { key: { ws: text, id: text } } },
+        scopes: { ofWs: { by: ['ws'], tables: ['sales'], queries: ['count'], allow: () => true } },
+        queries: {
+          count: {
+            args: z.object({ ws: text }),
+            run: (db) => db.all('SELECT id FROM sales WHERE ws = ?', ['w']),
+          },
+        },
+        updates: {
+          sell: {
+            ...{ ordering: 'causal', renamedArgs },
+            args: z.object({ ws: text, [name]: text.default(() => crypto.randomUUID()) }),
+            apply: (db, args) => db.put('sales', { ws: 'w', id: String(args[name]) }),
+          },
+        },
+      });
+    const service = namedAs('sale');
+    return RowScene.playIn({ service }, async (rows) => {
+      const { store, watch, tab } = await rows.open({ service });
+      await rows.answered(watch('count'));
+      tab.goOffline();
+      await store.update('sell', { ws: 'w' });
+      const id = store.status.get().pending[0]?.args['sale'];
+      await rows.release(namedAs('id', { sale: 'id' }));
+      tab.goOnline();
+      await rows.drained(store);
+      expect(await rows.query('count')).to.deep.equal([{ id }]);
+    });
+  });
+
   it('stay while the page is ahead of its cluster, and leave with the rollback of that page', () =>
     RowScene.playIn({ service: FIRST }, async (rows) => {
       const before = await sellOffline(rows);

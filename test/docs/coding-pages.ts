@@ -13,6 +13,7 @@ export const CODING_PAGES = [
   'coding/http',
   'coding/tables',
   'coding/transactions',
+  'coding/references',
   'coding/device',
   'coding/changes',
   'coding/permissions',

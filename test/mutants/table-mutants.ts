@@ -5,7 +5,7 @@ import type * as horizon from '../../src/replica/gossip/retention/horizon.js';
 import type * as notices from '../../src/server/replica/state/table-notices.js';
 import type * as recent from '../../src/engine/merged/recent-writes.js';
 import type * as row from '../../src/engine/merged/row.js';
-import type * as tables from '../../src/engine/merged/tables.js';
+import type * as tables from '../../src/engine/merged/table-writer.js';
 import type * as schedule from '../../src/engine/merged/write-schedule.js';
 import type * as intervals from '../../src/base/rows/intervals.js';
 import type * as changed from '../../src/engine/sqlite/ranges/changed-ranges.js';
@@ -41,7 +41,7 @@ export const TABLE_MUTANTS: readonly Mutant[] = [
     rule: 'A8',
     about: 'a put sets the counters to 0, at every replica alike',
     wrappers: [
-      wrap<typeof tables>('src/engine/merged/tables.ts', {
+      wrap<typeof tables>('src/engine/merged/table-writer.ts', {
         TableWriter: (TableWriter) =>
           class extends TableWriter {
             override put(name: string, fields: Record<string, unknown>): void {

@@ -98,6 +98,10 @@ export const UNHEALTHY: Readonly<Record<WarningKind, readonly [ClusterStatus, ..
   limits: [statusWith({ limitsOff: 'no thread' }), 'LIMITS OFF: rm-1'],
   math: [statusWith({ mathWarnings: ['<b>pow</b>'] }), 'MATH DIFFERS at rm-1: <b>pow</b>'],
   tables: [statusWith({ tableConflicts: ['<b>days</b>'] }), 'TABLES DIFFER at rm-1: <b>days</b>'],
+  orphans: [
+    statusWith({ orphans: [{ table: 'cards', parent: 'boards', rows: 2, sql: 'SELECT 1' }] }),
+    'ORPHANS: 2 rows of cards without a row of boards',
+  ],
   importedRelease: [
     statusWith({ importedRelease: '0.6.0' }),
     'rm-1 runs the service on the engine of hearsay 0.6.0',

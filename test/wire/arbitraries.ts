@@ -48,6 +48,11 @@ const anOutcome: fc.Arbitrary<Outcome> = fc.oneof(
     kind: fc.constantFrom('refused' as const, 'denied' as const, 'missing' as const),
     message: text,
   }),
+  fc.record({
+    kind: fc.constant('missing' as const),
+    message: text,
+    issues: fc.constant([{ path: ['board'], message: 'does not exist' }]),
+  }),
 );
 
 const someClaims = fc.record(

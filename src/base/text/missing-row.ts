@@ -1,11 +1,17 @@
-/** The refusal of an update that edits a missing row (rule N9). It names no key, which may come from data that the caller must not read. */
+/** The refusal of an update that edits a missing row, or refers to one (rules N9, N20). It names no key, which may come from data that the caller must not read. */
 
 const CERTAIN = 'was removed or never created; create the row, then retry';
 
 export const missingRowText = (table: string): string =>
   `the update edits a row of ${table} that ${CERTAIN}`;
 
-/** Corrects that text for a replica that has answered without a quorum read. */
+export const missingParentText = (
+  child: string,
+  columns: readonly string[],
+  parent: string,
+): string => `${child} (${columns.join(', ')}) refers to a row of ${parent} that ${CERTAIN}`;
+
+/** Corrects such a text for a replica that has answered without a quorum read. */
 export const asPerhapsLate = (text: string, replica: string): string =>
   text.replace(
     CERTAIN,

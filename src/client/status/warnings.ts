@@ -19,6 +19,7 @@ import {
   replicasOf,
 } from './member-notes.js';
 import { IMPORT_REMEDY, importedReleaseText } from '../../base/text/imported-release.js';
+import { orphanRemedy, SAME_TABLES } from '../../base/text/table-remedies.js';
 import { SECOND_BODY_REMEDY, secondBodyText } from '../../base/text/second-bodies.js';
 
 /** The most branches that a screen names, unless the user asks for all. */
@@ -84,6 +85,15 @@ const WARNINGS = {
         const shared = `SELECT ${list} FROM [${table}] GROUP BY ${list} HAVING count(*) > 1`;
         return `change or remove those rows with your updates; to list them: hearsay sql "SELECT * FROM [${table}] WHERE (${list}) IN (${shared})"`;
       }),
+  },
+  orphans: {
+    severity: 'notice',
+    find: (status) =>
+      orphansIn(status).map(
+        ({ table, parent, rows }) =>
+          `ORPHANS: ${rows} ${rows === 1 ? 'row' : 'rows'} of ${table} without a row of ${parent}`,
+      ),
+    remedies: (status) => orphansIn(status).map(({ sql }) => orphanRemedy(sql)),
   },
   spare: {
     severity: 'notice',
@@ -151,6 +161,7 @@ const WARNINGS = {
     find: eachReplica(({ name, tableConflicts = [] }) =>
       tableConflicts.map((conflict) => `TABLES DIFFER at ${name}: ${conflict}`),
     ),
+    remedies: () => [SAME_TABLES],
   },
   importedRelease: {
     severity: 'notice',
@@ -234,6 +245,11 @@ function differingBuilds({ members }: ClusterStatus): string[] {
 function duplicatesIn(status: ClusterStatus): NonNullable<MemberStatus['duplicates']> {
   const all = replicasOf(status).flatMap((each) => each.duplicates ?? []);
   return [...new Map(all.map((each) => [[each.table, ...each.columns].join(), each])).values()];
+}
+
+function orphansIn(status: ClusterStatus): NonNullable<MemberStatus['orphans']> {
+  const all = replicasOf(status).flatMap((each) => each.orphans ?? []);
+  return [...new Map(all.map((each) => [each.sql, each])).values()];
 }
 
 function secondBodies(status: ClusterStatus): string[] {

@@ -38,7 +38,7 @@ export interface RowBasis {
 /** Moves a numbered row beyond all others. */
 const FAR = 2 ** 20;
 
-const isAt = (write: Write, table: string, key: RowKey): boolean =>
+const isAt = (write: Pick<Write, 'table' | 'key'>, table: string, key: RowKey): boolean =>
   write.table === table && isSame(write.key, key);
 
 const keyNamesOf = ({ group }: ShownRows, table: string): string[] =>
@@ -95,7 +95,8 @@ export class CallTrial {
   }
 
   rowBases(dependsOn: string | null): RowBasis[] {
-    const values = new Set([...this.#given, ...(this.writes ?? []).flatMap(({ key }) => key)]);
+    const used = (this.writes ?? []).flatMap((write) => [write, ...(write.parents ?? [])]);
+    const values = new Set([...this.#given, ...used.flatMap(({ key }) => key)]);
     const bases = new Map<string, RowBasis | null>();
     // The group that can run the call decides for the rows that it shows.
     for (const rows of new Set([this.#reader?.rows ?? [], this.#shown].flat()))
@@ -165,8 +166,9 @@ const whereOf = (rows: ShownRows, table: string): string =>
     .map((name) => `"${name}" = ?`)
     .join(' AND ');
 
-/** Whether a write's key continues the key of another table's row. A key of the same length must also end with the same column. */
+/** Whether a write refers to a row, or its key continues the key of that row of another table. A key of the same length must also end with the same column. */
 function isBelow(write: Write, parent: Write, rows: ShownRows): boolean {
+  if (write.parents?.some((each) => isAt(each, parent.table, parent.key)) === true) return true;
   if (write.table === parent.table || parent.key.some((value, at) => write.key[at] !== value))
     return false;
   if (write.key.length > parent.key.length || write.method === 'removeAll') return true;

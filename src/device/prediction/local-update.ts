@@ -38,9 +38,9 @@ export class LocalUpdate {
     this.tables = tables;
     this.hasLookup = lookup !== undefined;
     this.schema = lookup === undefined ? args : args.safeExtend(lookup.found.shape);
-    this.check = new ArgumentCheck(operation, this.schema);
+    this.check = new ArgumentCheck(operation, this.schema, definition.renamedArgs);
     this.#heldTables = heldTables;
-    this.callCheck = new ArgumentCheck(operation, args);
+    this.callCheck = new ArgumentCheck(operation, args, definition.renamedArgs);
   }
 
   /** Returns why the schema rejects a call, or null. */

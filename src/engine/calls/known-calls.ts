@@ -37,10 +37,11 @@ export class KnownCalls {
 
   /**
    * Throws if this version of the service cannot execute a causal update that an earlier version has accepted (rule K9).
-   * A dropped argument or value does no harm. A dropped argument beside a missing one was renamed.
+   * A dropped argument or value does no harm. A dropped argument beside a missing one was renamed, without `renamedArgs`.
    */
   expectExecutable(body: UpdateBody): void {
-    const { operation, args } = body;
+    const { operation } = body;
+    const args = this.#service.withPresentNames(operation, body.args);
     const known = this.#operations.get(operation);
     if (known?.ordering !== 'causal')
       throw new Error(

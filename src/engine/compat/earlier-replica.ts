@@ -1,9 +1,10 @@
-/** Lets a replica of release 0.6.0 run a service that imports this release. That replica has no trials of rule N10. */
+/** Lets a replica of an earlier release run a service that imports this release. Its trials lack rule N20, and in 0.6.0 also rule N10. */
 
 import { assert } from '../../base/assert.js';
 import type { StatementDatabase } from '../../platform/ports/database.js';
+import { parentsNeededBy } from '../merged/references/parents.js';
 import type { MergedWrite } from '../merged/write.js';
-import { missingIn, needsIn } from '../recorded/needed-rows.js';
+import { missingIn, missingParentIn, needsIn } from '../recorded/needed-rows.js';
 import type { RecordedWrites, Trial } from '../recorded/recording.js';
 
 /** Returns a `decide` whose caller may omit the trial. `apply` then cannot read or write what rule N10 covers. */
@@ -13,6 +14,11 @@ export const forEveryReplica =
     const [trial, access] = tried
       ? [tried, 'trial' as const]
       : [plainTrial(db), 'apply-forced' as const];
+    trial.missingParent ??= () => {
+      if (parentsNeededBy(trial.writes).length === 0) return null;
+      trial.beforeRead(false);
+      return missingParentIn(db, trial.writes);
+    };
     return writes.decide(db, operation, args, context, statements, needsRows, trial, access);
   };
 
@@ -30,6 +36,7 @@ function plainTrial(db: StatementDatabase): Trial {
       );
     },
     missingRow: () => missingIn(db, writes, needsIn(writes)),
+    missingParent: () => missingParentIn(db, writes),
     duplicate: () => null,
   };
 }

@@ -39,6 +39,8 @@ const ADDED = {
   // After 0.7.0. No engine has recognized the refusals of another copy, so their writes never stayed.
   declaredTables: new DeclaredTables([], new NameHistory()),
   keepsRefusedWrites: false,
+  withPresentNames: (_, args) => args,
+  withNamesOf: (_operation, _sent, args) => args,
 } satisfies Partial<Service>;
 
 /** Since 0.5.0. */
@@ -47,11 +49,14 @@ const ADDED_TO_SCOPES = {
   idPatterns: () => [],
 } satisfies Partial<ServiceScopes>;
 
-/** Since 0.7.0. */
 const ADDED_TO_RECORDING = {
+  // Since 0.7.0.
   unique: [],
   spareMarksIn: () => [],
   editedMigrations: () => [],
+  // After 0.7.0.
+  references: [],
+  issuesOf: () => undefined,
 } satisfies Partial<Recording>;
 
 /** The first of these members that a service has shows its release. Later releases name themselves. */

@@ -11,17 +11,25 @@ import { failureText } from '../../base/text/failure-text.js';
 import { placeOf, shortened, show, unknownArgument } from '../../base/text/phrases.js';
 import { allowedBy, describedRule, type Shape, shapeAt, shapeOf } from './argument-shapes.js';
 import { closestIssues, hasOwnMessage, type Issue, NO_MESSAGE, ruleOf } from './broken-rules.js';
-import type { Arguments } from './contract.js';
+import type { Arguments, RenamedArgs } from './contract.js';
 
 /** Long keys and messages must not make the error too large to send. */
 const ISSUES_LENGTH_MAX = 8 * LIMITS.stringLength;
 
+function moved(args: Arguments, from: string, to: string): Arguments {
+  if (!Object.hasOwn(Object(args) as object, from)) return args;
+  const { [from]: value, ...others } = args;
+  return value === undefined ? others : Object.assign(others, { [to]: value });
+}
+
 export class ArgumentCheck {
   readonly #operation: string;
   readonly #schema: z.ZodObject;
+  readonly #renamed: readonly (readonly [former: string, present: string])[];
   #shape: Shape | null = null;
 
-  constructor(operation: string, schema: z.ZodObject) {
+  constructor(operation: string, schema: z.ZodObject, renamedArgs: RenamedArgs = {}) {
+    this.#renamed = Object.entries(renamedArgs);
     this.#operation = operation;
     this.#schema = schema.strict();
   }
@@ -37,8 +45,33 @@ export class ArgumentCheck {
     return { ...this.shape };
   }
 
+  /** Like `jsonSchema`, but also admits a call with former names. */
+  get acceptedSchema(): Readonly<Record<string, unknown>> {
+    const { properties = {}, required = [] } = this.shape;
+    if (this.#renamed.length === 0) return this.jsonSchema;
+    const former = this.#renamed.map(([name, present]) => [name, properties[present]] as const);
+    return {
+      ...this.shape,
+      properties: { ...properties, ...Object.fromEntries(former) },
+      required: required.filter((name) => !this.#renamed.some(([, present]) => present === name)),
+    };
+  }
+
+  /** Moves each value from its former name. That value wins, because a later build may have filled in a default beside it. */
+  withPresentNames(args: Arguments): Arguments {
+    return this.#renamed.reduce((all, [former, present]) => moved(all, former, present), args);
+  }
+
+  /** Moves each value back to the former name that `sent` uses. */
+  withNamesOf(sent: Arguments, args: Arguments): Arguments {
+    return this.#renamed
+      .filter(([former]) => sent[former] !== undefined)
+      .reduce((all, [former, present]) => moved(all, present, former), args);
+  }
+
   /** Returns the arguments with defaults applied. Throws HearsayError INVALID, naming each invalid argument. */
-  parse(raw: unknown): Arguments {
+  parse(given: unknown): Arguments {
+    const raw = this.withPresentNames(given as Arguments);
     const result = safeParse(this.#schema, raw, this.#operation);
     if (result.success) return result.data;
     const sentences = new Map<PropertyKey | undefined, string>();

@@ -1,6 +1,7 @@
 /** The operations of a service by name, each with its compiled argument checks and its description. */
 
 import type { z } from 'zod';
+import { isPlainObject } from '../../base/any-realm.js';
 import { assert } from '../../base/assert.js';
 import { HearsayError } from '../../base/errors.js';
 import {
@@ -67,10 +68,12 @@ export function operationsOf<Definition extends Query | Update>(
       `checkConsistency of ${name} must be auto or causal, not ${show(checkConsistency)}`,
     );
     expectObjectSchema(`args of ${name}`, definition.args);
-    const given = new ArgumentCheck(name, definition.args);
+    checkRenames(name, definition);
+    const given = new ArgumentCheck(name, definition.args, definition.renamedArgs);
     const found = update?.lookup?.found;
     const whole = found === undefined ? definition.args : withFound(name, definition.args, found);
-    const complete = found === undefined ? given : new ArgumentCheck(name, whole);
+    const complete =
+      found === undefined ? given : new ArgumentCheck(name, whole, definition.renamedArgs);
     let generated: Operation<Definition>['generated'] = null;
     if (update !== undefined) {
       const inGiven = new GeneratedValues(definition.args, (raw) => given.parse(raw));
@@ -88,6 +91,7 @@ export function operationsOf<Definition extends Query | Update>(
         described ??= describeArguments(given.shape);
         return described;
       },
+      ...(definition.renamedArgs && { formerArguments: Object.keys(definition.renamedArgs) }),
       anonymous: Boolean(definition.anonymous),
       hasCheck: update !== undefined && (isAlwaysChecked || update.check !== undefined),
       ordering: update?.ordering ?? null,
@@ -120,6 +124,25 @@ function expectObjectSchema(what: string, schema: z.ZodObject | undefined): void
     typeof schema?.strict === 'function',
     `${what} must be an object schema of zod: write z.object({ … }), or z.object({}) for no fields`,
   );
+}
+
+function checkRenames(operation: string, { args, renamedArgs = {} }: Query | Update): void {
+  const names = Object.keys(args.shape);
+  assert(
+    isPlainObject(renamedArgs) &&
+      Object.values(renamedArgs).every((name) => typeof name === 'string'),
+    `\`renamedArgs\` of ${operation} must give the present name for each former name, as in { title: 'text' }`,
+  );
+  for (const [former, present] of Object.entries(renamedArgs)) {
+    assert(
+      names.includes(present),
+      `\`renamedArgs\` of ${operation} leads to ${show(present)}, which is no argument; ${alternatives(present, names)}`,
+    );
+    assert(
+      !names.includes(former),
+      `${former} of ${operation} is both an argument and a former name in \`renamedArgs\`: give the new argument another name`,
+    );
+  }
 }
 
 const noOrdering = (operation: string): string =>
@@ -206,12 +229,22 @@ export function defaultWarnings(updates: Operations<Update>): string[] {
  * so every error is definite. A lookup error that is not a HearsayError becomes UNAVAILABLE.
  */
 export async function completeArguments(
-  { definition, description, given, complete, generated }: Operation<Update>,
+  update: Operation<Update>,
   rawArgs: unknown,
   outside: Outside,
 ): Promise<Arguments> {
+  const [{ given }, sent] = [update, rawArgs as Arguments];
+  // A member with the earlier build knows only the former names.
+  return given.withNamesOf(sent, await completed(update, given.withPresentNames(sent), outside));
+}
+
+async function completed(
+  { definition, description, given, complete, generated }: Operation<Update>,
+  sent: Arguments,
+  outside: Outside,
+): Promise<Arguments> {
   assert(generated !== null, `${description.name} is an update`);
-  const raw = generated.given.complete(rawArgs as Arguments);
+  const raw = generated.given.complete(sent);
   // A `preprocess` may change its input.
   const args = given.parse(copyArguments(raw));
   if (definition.lookup === undefined)

@@ -127,3 +127,13 @@ export const isPlain = (root: AnySchema): boolean =>
       rules.every((rule) => !rule.error && (!('check' in rule) || PLAIN_CHECKS.has(rule.check)))
     );
   });
+
+/** Returns the target of a `$ref` in JSON Schema. zod refers to a schema that is recursive or has an `id`. */
+export function referredBy(
+  reference: string,
+  root: z.core.JSONSchema.JSONSchema,
+): z.core.JSONSchema.JSONSchema {
+  if (reference === '#') return root;
+  const name = reference.slice('#/$defs/'.length);
+  return root.$defs?.[name] ?? root.$defs?.[name.replaceAll('~1', '/').replaceAll('~0', '~')] ?? {};
+}

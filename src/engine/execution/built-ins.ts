@@ -14,6 +14,7 @@ import type { Service } from '../service/define.js';
 import type { FileMoves } from '../merged/file-moves.js';
 import { answerFile } from '../merged/file-query.js';
 import type { ScopeServer } from '../scopes/scope-server.js';
+import { describeReference } from '../merged/references/declared.js';
 import { answerSql } from '../guard/read-only-sql.js';
 
 interface Reader {
@@ -51,8 +52,11 @@ const TABLE: Record<string, Rights & Handler> = {
   },
   [SQL.name]: {
     ...{ kind: 'query', caller: 'operator', description: SQL },
-    answer: ({ service, database }, { args }) =>
-      answerSql(database, service.visibleStatements, args, service.declaredTypeOf),
+    answer({ service, database }, { args }) {
+      const answer = answerSql(database, service.visibleStatements, args, service.declaredTypeOf);
+      const references = answer.types && service.recording?.references.map(describeReference);
+      return references?.length ? { ...answer, references } : answer;
+    },
   },
   [RETRY.name]: {
     ...{ kind: 'update', caller: 'operator', description: RETRY },

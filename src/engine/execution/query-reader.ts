@@ -143,7 +143,9 @@ export class QueryReader {
       const args = withoutMark(body.args);
       message = recording.missingForCall(this.#database, call.operation, args, contextOf(body));
     }
-    return message === null ? { kind: 'holds' } : { kind: 'missing', message };
+    if (message === null) return { kind: 'holds' };
+    const issues = recording?.issuesOf(message);
+    return { kind: 'missing', message, ...(issues && { issues }) };
   }
 
   /** Only a watched query shares runs. The reads of no other query are recorded. */

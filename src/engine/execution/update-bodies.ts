@@ -79,8 +79,10 @@ export class UpdateBodies {
     const call = asSent(body);
     const own = this.argumentsOf(call, false);
     if (isUnchanged(own, body.args)) return own;
+    const renamed = (given: Arguments): Arguments =>
+      this.#service.withPresentNames(body.operation, given);
     const { args, unjudged } = appliedArguments(
-      { sent: call.args, judged: body.args, own },
+      { sent: renamed(call.args), judged: renamed(body.args), own: renamed(own) },
       (given) => this.argumentsOf({ ...call, args: given }, false),
     );
     // The service's rule counts as a check.
@@ -125,7 +127,8 @@ export class UpdateBodies {
     const args = argumentsForSchema(this.#service, call);
     if (args !== call.args) return withMark(this.argumentsOf({ ...call, args }, hasPeers));
     const input = this.#inputOf(call, args);
-    const parsed = this.#parseInPlace(call, input);
+    // A member with the earlier build knows only the former names.
+    const parsed = this.#service.withNamesOf(call.operation, args, this.#parseInPlace(call, input));
     if (isUnchanged(parsed, args)) return parsed;
     // No release has required a schema that converts its input in place to accept its own result.
     if (isUnchanged(parsed, input)) return this.#portable(call, parsed, false);

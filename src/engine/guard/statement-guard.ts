@@ -28,7 +28,8 @@ import type { Ordering } from '../contract/contract.js';
 import { stoppedCalls } from '../environment/stopped-calls.js';
 import { RECENT_WRITES } from '../merged/recent-writes.js';
 import type { Fields } from '../merged/table.js';
-import { type MergedTables, TableWriter } from '../merged/tables.js';
+import { TableWriter } from '../merged/table-writer.js';
+import type { MergedTables } from '../merged/tables.js';
 import type { WriteSchedule } from '../merged/write-schedule.js';
 import { alternatives, show } from '../../base/text/phrases.js';
 import {
@@ -164,19 +165,23 @@ export class StatementGuard {
     const guarded = this.#open(db, access, operation);
     if (schedule !== null && this.#merged.size > 0) {
       const merging = this.#open(db, 'merge', operation);
-      guarded.writer = new TableWriter(this.#merged, (write) => {
-        // The check of a logged call may have seen another branch of `apply` (rule N11).
-        assert(
-          access !== 'apply-causal' || write.table.isPlainIn?.(db) !== true,
-          `only a forced update may write the table ${write.table.name}: declare \`ordering: 'forced'\` in ${operation}`,
-        );
-        announce(db, write);
-        const whole = widened(db, write);
-        // The guard knows no table of spare values.
-        schedule.add((stamp) =>
-          mergeWrite(whole === write ? merging : db, whole, stamp, db.isMeasuring),
-        );
-      });
+      guarded.writer = new TableWriter(
+        this.#merged,
+        (write) => {
+          // The check of a logged call may have seen another branch of `apply` (rule N11).
+          assert(
+            access !== 'apply-causal' || write.table.isPlainIn?.(db) !== true,
+            `only a forced update may write the table ${write.table.name}: declare \`ordering: 'forced'\` in ${operation}`,
+          );
+          announce(db, write);
+          const whole = widened(db, write);
+          // The guard knows no table of spare values.
+          schedule.add((stamp) =>
+            mergeWrite(whole === write ? merging : db, whole, stamp, db.isMeasuring),
+          );
+        },
+        'call',
+      );
     }
     guarded.stopsBeforeLoan = stoppedCalls();
     try {

@@ -5,7 +5,7 @@ import { assert, InvariantError } from '../../base/assert.js';
 import type { SqlValue } from '../../platform/ports/database.js';
 import { generatesValues } from '../contract/generated-values.js';
 import { placeOf, show } from '../../base/text/phrases.js';
-import { schemasIn } from '../contract/schema-parts.js';
+import { definitionOf, referredBy, schemasIn } from '../contract/schema-parts.js';
 import { usesTimeOrChance } from '../environment/update-time.js';
 import { COPIES_MARK, FILE_MARK } from '../../base/file-reference.js';
 import { type ColumnKind, JSON_TEXT } from './column-kinds.js';
@@ -32,9 +32,11 @@ export interface ColumnDescription {
   /** The JSON types of its values, without null. */
   readonly jsonTypes: readonly string[];
   readonly isNullable: boolean;
-  /** The value of an omitted column. Undefined if the column is required or its default is computed. */
+  /** The first default, which SQLite knows and logs omit. Undefined if the column was required, or its default computed. */
   readonly constantDefault: SqlValue | undefined;
-  /** The default uses the clock or `Math.random`, so each write computes it, and SQLite does not know it. */
+  /** What a new write gets for an omitted column. Undefined if the column is required, or its default is computed. */
+  readonly presentDefault: SqlValue | undefined;
+  /** The first default uses the clock or `Math.random`, so each write computes it, and SQLite does not know it. */
   readonly hasComputedDefault: boolean;
   /**
    * What a stored write means if it lacks this column; undefined if that is impossible. SQL does not declare a default of null,
@@ -54,22 +56,22 @@ export interface ColumnDescription {
 export interface Column extends ColumnDescription {
   /** Validates a value and returns it as SQLite stores it. Throws InvariantError. */
   parse(value: unknown): SqlValue;
+  /** Like `parse`, but also accepts what only a read returns: null for an optional column, and a default that the schema rejects. */
+  parseRead(value: unknown): SqlValue;
 }
 
-/** Returns what a schema says of its column. Throws InvariantError if SQLite has no type for the schema's values. */
+/** Returns what a schema says of its column, with the entry of `firstDefaults`. Throws InvariantError if SQLite has no type for the values. */
 export function describeValues(
   title: string,
   schema: z.ZodType,
+  first?: { readonly value: unknown },
 ): Omit<ColumnDescription, 'name' | 'identity' | 'kind'> {
   assert(schema instanceof z.ZodType, `${title} must be a zod schema, such as z.string()`);
   const shape = z.toJSONSchema(schema, { unrepresentable: 'any' });
-  const allTypes = jsonTypesOf(shape);
+  const allTypes = jsonTypesOf(shape, shape);
   const jsonTypes = [...new Set(allTypes)].filter((each) => each !== 'null');
-  const [type, ...others] = new Set(jsonTypes.map((each) => SQL_TYPES[each]));
-  assert(
-    type !== undefined && others.length === 0,
-    `${title} must have one type: text, number, boolean, array or object; store a date as a number`,
-  );
+  const type = sqlTypeOf(jsonTypes);
+  assert(type !== undefined, `${title} ${whyUntyped(schema)}`);
   const objectShape = type === JSON_TEXT ? shape : null;
   const hasMark = (mark: string): boolean => JSON.stringify(objectShape).includes(`"${mark}":true`);
   assert(
@@ -86,18 +88,31 @@ export function describeValues(
     return success ? stored(type, data) : undefined;
   };
   const sample = omitted();
-  const hasComputedDefault = sample !== undefined && usesTimeOrChance(omitted);
-  const constantDefault = hasComputedDefault ? undefined : sample;
-  const isNullable = allTypes.includes('null') || constantDefault === null;
+  const isComputed = sample !== undefined && usesTimeOrChance(omitted);
+  const presentDefault = isComputed ? undefined : sample;
+  const isNullable = allTypes.includes('null') || presentDefault === null;
+  const choices = choicesOf(shape, shape)?.map((choice) => stored(type, choice)) ?? null;
+  let constantDefault = presentDefault;
+  if (first !== undefined) {
+    const { value } = first;
+    constantDefault = value === undefined ? undefined : stored(type, value);
+    const isListed = choices?.includes(constantDefault ?? null) !== false;
+    assert(
+      value === undefined ||
+        (value === null ? isNullable : isListed && isOfTypes(value, jsonTypes)),
+      `${title} must still allow its first default ${show(value)}, which older rows have${value === null ? ': add .nullable()' : ''}`,
+    );
+  }
   return {
     type,
     isText: type === 'TEXT',
     jsonTypes,
     isNullable,
     constantDefault,
-    hasComputedDefault,
+    presentDefault,
+    hasComputedDefault: isComputed && constantDefault === undefined,
     valueIfUnwritten: constantDefault ?? (isNullable ? null : undefined),
-    choices: choicesOf(shape)?.map((choice) => stored(type, choice)) ?? null,
+    choices,
     objectShape,
     isFile: hasMark(FILE_MARK),
     acceptsCopies: hasMark(COPIES_MARK),
@@ -105,9 +120,9 @@ export function describeValues(
 }
 
 export function columnOf(table: string, description: ColumnDescription, schema: z.ZodType): Column {
-  const { name, type, constantDefault } = description;
+  const { name, type, jsonTypes, isNullable, constantDefault, presentDefault } = description;
   function parse(value: unknown): SqlValue {
-    if (value === undefined && constantDefault !== undefined) return constantDefault;
+    if (value === undefined && presentDefault !== undefined) return presentDefault;
     const { success, data, error } = schema.safeParse(value);
     if (success) return stored(type, data);
     const { message, path = [] } = error.issues[0] ?? {};
@@ -117,7 +132,18 @@ export function columnOf(table: string, description: ColumnDescription, schema: 
       ? failure
       : Object.assign(failure, { hint: `at ${placeOf([name, ...path])}` });
   }
-  return Object.assign({}, description, { parse });
+  function parseRead(value: unknown): SqlValue {
+    try {
+      return parse(value);
+    } catch (error) {
+      const isRead = value === null ? isNullable : isOfTypes(value, jsonTypes);
+      const asStored = isRead ? stored(type, value) : undefined;
+      if (isRead && [null, constantDefault, presentDefault].includes(asStored))
+        return asStored as SqlValue;
+      throw error;
+    }
+  }
+  return Object.assign({}, description, { parse, parseRead });
 }
 
 function stored(type: string, value: unknown): SqlValue {
@@ -127,19 +153,49 @@ function stored(type: string, value: unknown): SqlValue {
   return typeof value === 'string' ? value.toWellFormed() : Number(value);
 }
 
-function jsonTypesOf({ type, anyOf, oneOf }: Shape): string[] {
-  return (anyOf ?? oneOf)?.flatMap(jsonTypesOf) ?? [type ?? 'any'].flat();
+/** A column that may hold a list or an object stores all its values as JSON. */
+function sqlTypeOf(jsonTypes: readonly string[]): string | undefined {
+  const types = [...new Set(jsonTypes.map((each) => SQL_TYPES[each]))];
+  if (types.includes(undefined)) return undefined;
+  return types.includes(JSON_TEXT) ? JSON_TEXT : types.length === 1 ? types[0] : undefined;
+}
+
+function whyUntyped(schema: z.ZodType): string {
+  const hasDate = [...schemasIn(schema).keys()].some((part) => definitionOf(part).type === 'date');
+  return hasDate
+    ? 'cannot hold a Date: use z.iso.date() or z.iso.datetime() for text, or z.int() for ms since 1970'
+    : 'must have one type: text, number, boolean, array or object; for any JSON value, use z.json()';
+}
+
+function isOfTypes(value: unknown, jsonTypes: readonly string[]): boolean {
+  const type = Array.isArray(value) ? 'array' : typeof value;
+  return jsonTypes.includes(type) || (jsonTypes.includes('integer') && Number.isSafeInteger(value));
+}
+
+/** Returns the alternatives of a union, or the target of a reference. */
+function branchesOf({ $ref, anyOf, oneOf }: Shape, root: Shape): Shape[] | undefined {
+  return $ref === undefined ? (anyOf ?? oneOf) : [referredBy($ref, root)];
+}
+
+/** `outer` ends a circle of references. */
+function jsonTypesOf(shape: Shape, root: Shape, outer: readonly Shape[] = []): string[] {
+  if (outer.includes(shape)) return [];
+  const inner = branchesOf(shape, root)?.flatMap((each) =>
+    jsonTypesOf(each, root, [...outer, shape]),
+  );
+  return inner ?? [shape.type ?? 'any'].flat();
 }
 
 const isFileOrNull = ({ anyOf, type, properties = {} }: Shape): boolean =>
   anyOf?.every(isFileOrNull) ?? (type === 'null' || FILE_MARK in Object(properties['hash']));
 
 /** Returns all values but null, if the schema lists them. */
-function choicesOf(shape: Shape): unknown[] | null {
-  const branches = (shape.anyOf ?? shape.oneOf)?.map(choicesOf);
+function choicesOf(shape: Shape, root: Shape, outer: readonly Shape[] = []): unknown[] | null {
+  if (outer.includes(shape)) return [];
+  const branches = branchesOf(shape, root)?.map((each) => choicesOf(each, root, [...outer, shape]));
   if (branches !== undefined) return branches.includes(null) ? null : [...new Set(branches.flat())];
   const listed = 'const' in shape ? [shape.const] : shape.enum;
   if (listed !== undefined) return listed.filter((value) => value !== null);
-  const types = jsonTypesOf(shape).filter((type) => type !== 'null');
+  const types = jsonTypesOf(shape, root).filter((type) => type !== 'null');
   return types.every((type) => type === 'boolean') ? types.flatMap(() => [false, true]) : null;
 }

@@ -4,7 +4,7 @@ import { isPlainObject } from '../../base/any-realm.js';
 import { assert } from '../../base/assert.js';
 import { alternatives, show } from '../../base/text/phrases.js';
 import { fieldsOf } from '../contract/field-names.js';
-import type { TableDefinition } from './definition.js';
+import type { ReferenceDefinition, TableDefinition } from './definition.js';
 
 export const NEEDS_ORDER =
   'two replicas can each accept a write that breaks it only together with the other; ' +
@@ -19,8 +19,13 @@ const FIELDS = fieldsOf<TableDefinition>()([
   'removeBy',
   'ordering',
   'unique',
+  'references',
+  'firstDefaults',
 ]);
-const CONSTRAINT = /^(?:unique|check|references|foreign|constraint)/i;
+const FOREIGN_KEY = /^foreign/i;
+const REFERENCE_FORM =
+  "write references: [{ columns: ['list'], table: 'lists', onRemove: 'cascade' }], or onRemove: 'refuse'";
+const CONSTRAINT = /^(?:unique|check|constraint)/i;
 
 /** Writes a list of names as in a definition. */
 export const listed = (names: readonly string[]): string =>
@@ -34,6 +39,10 @@ export function checkTable(table: string, definition: TableDefinition): void {
     `the ordering of the table ${table} must be 'causal' or 'forced', not ${show(ordering)}`,
   );
   for (const field of Object.keys(definition)) {
+    assert(
+      !FOREIGN_KEY.test(field),
+      `the merged table ${table} cannot have \`${field}\`: ${REFERENCE_FORM}`,
+    );
     assert(
       !CONSTRAINT.test(field) || (field === 'unique' && ordering === 'forced'),
       `the merged table ${table} cannot have \`${field}\`: ${NEEDS_ORDER}`,
@@ -88,6 +97,53 @@ export function checkTable(table: string, definition: TableDefinition): void {
     `\`unique\` of ${table} repeats a column in one list: name each column once`,
   );
   checkPrefixes(table, definition);
+  checkFirstDefaults(table, definition);
+  checkReferences(table, definition);
+}
+
+function checkFirstDefaults(
+  table: string,
+  { columns = {}, firstDefaults = {} }: TableDefinition,
+): void {
+  assert(
+    isPlainObject(firstDefaults),
+    `\`firstDefaults\` of ${table} must give a value for each changed column, as in { days: 14 }`,
+  );
+  for (const name of Object.keys(firstDefaults)) {
+    assert(
+      Object.hasOwn(columns, name),
+      `\`firstDefaults\` of ${table} has ${show(name)}, which is not among its \`columns\`; ${alternatives(name, Object.keys(columns))}`,
+    );
+  }
+}
+
+function checkReferences(
+  table: string,
+  { key, columns = {}, references = [] }: TableDefinition,
+): void {
+  const isWellFormed = (reference: ReferenceDefinition): boolean =>
+    isPlainObject(reference) &&
+    Object.keys(reference).length === 3 &&
+    areColumnLists([reference.columns]) &&
+    typeof reference.table === 'string' &&
+    ['cascade', 'refuse'].includes(reference.onRemove);
+  assert(
+    Array.isArray(references) && references.every(isWellFormed),
+    `\`references\` of ${table} is malformed: ${REFERENCE_FORM}`,
+  );
+  const names = Object.keys({ ...key, ...columns });
+  for (const { columns: own } of references as readonly ReferenceDefinition[]) {
+    for (const name of own) {
+      assert(
+        names.includes(name),
+        `a reference of ${table} has the unknown column ${show(name)}; ${alternatives(name, names)}`,
+      );
+    }
+    assert(
+      new Set(own).size === own.length,
+      `a reference of ${table} repeats a column: name each column once`,
+    );
+  }
 }
 
 function checkPrefixes(table: string, { key, removeBy = [] }: TableDefinition): void {

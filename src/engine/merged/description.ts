@@ -3,8 +3,7 @@
 import { assert } from '../../base/assert.js';
 import { type ColumnDescription, describeValues } from './column.js';
 import { type ColumnKind, COUNTER_TYPE, JSON_TEXT } from './column-kinds.js';
-import type { TableDefinition } from './definition.js';
-import { checkTable } from './definition-check.js';
+import type { ReferenceDefinition, TableDefinition } from './definition.js';
 import type { NameHistory } from './name-history.js';
 
 export type { ColumnDescription };
@@ -18,6 +17,7 @@ export interface TableDescription {
   /** With those that files and `unique` need. */
   readonly indexes: readonly (readonly string[])[];
   readonly unique: readonly (readonly string[])[];
+  readonly references: readonly ReferenceDefinition[];
   /** The number of columns in each list of `removeBy`, ascending. */
   readonly prefixLengths: readonly number[];
   /** Only forced updates and `seed` may write the table (rule N11). */
@@ -30,6 +30,7 @@ const COUNTS: ReturnType<typeof describeValues> = {
   jsonTypes: ['integer'],
   isNullable: false,
   constantDefault: 0,
+  presentDefault: 0,
   hasComputedDefault: false,
   valueIfUnwritten: 0,
   choices: null,
@@ -38,14 +39,16 @@ const COUNTS: ReturnType<typeof describeValues> = {
   acceptsCopies: false,
 };
 
-/** Throws InvariantError for a malformed definition, or a constraint that needs ordering. */
+/** The definition must have passed `checkTable`. Throws InvariantError for a schema that no column can have. */
 export function describeTable(
   name: string,
   definition: TableDefinition,
   history: NameHistory,
 ): TableDescription {
-  checkTable(name, definition);
   const { key, columns = {}, counters = [], indexes = [], unique = [], removeBy = [] } = definition;
+  const { references = [], firstDefaults = {} } = definition;
+  const firstOf = (column: string): { value: unknown } | undefined =>
+    Object.hasOwn(firstDefaults, column) ? { value: firstDefaults[column] } : undefined;
   const named = (column: string, kind: ColumnKind, values: typeof COUNTS): ColumnDescription => ({
     name: column,
     identity: history.identityOf(name, column),
@@ -54,7 +57,7 @@ export function describeTable(
   });
   const describeAll = (schemas: typeof key, kind: ColumnKind): ColumnDescription[] =>
     Object.entries(schemas).map(([column, schema]) =>
-      named(column, kind, describeValues(`${name}.${column}`, schema)),
+      named(column, kind, describeValues(`${name}.${column}`, schema, firstOf(column))),
     );
   const [keys, values] = [describeAll(key, 'key'), describeAll(columns, 'value')];
   assert(
@@ -72,6 +75,7 @@ export function describeTable(
       ...unique.filter((list) => !indexes.some((index) => index.join() === list.join())),
     ],
     unique,
+    references,
     prefixLengths: [...new Set(removeBy.map(({ length }) => length))].sort((a, b) => a - b),
     isForced: definition.ordering === 'forced',
   };

@@ -27,6 +27,17 @@ export type Fields = Readonly<Record<string, unknown>>;
 type Use = 'key' | 'put' | 'ensure' | 'patch' | 'add';
 export type { RowKey };
 
+/** A declared reference, with both its tables (rule N20). */
+export interface Reference {
+  readonly child: MergedTable;
+  readonly parent: MergedTable;
+  /** In the order of the parent's key. */
+  readonly columns: readonly string[];
+  /** How many of the first columns also begin the child's key. */
+  readonly shared: number;
+  readonly cascades: boolean;
+}
+
 export class MergedTable implements RowStore {
   readonly description: TableDescription;
   readonly name: string;
@@ -42,6 +53,10 @@ export class MergedTable implements RowStore {
   readonly indexes: readonly (readonly string[])[];
   readonly isForced: boolean;
   readonly unique: readonly (readonly string[])[];
+  /** The references of this table, and those to it. @internal */
+  readonly references: Reference[] = [];
+  /** @internal */
+  readonly referrers: Reference[] = [];
   /** What follows the name in CREATE TABLE. */
   readonly layout: string;
   readonly additions: readonly LayoutAddition[];
@@ -108,11 +123,14 @@ export class MergedTable implements RowStore {
   }
 
   /** Checks the changes of `db.patch`, and returns the stored value of each given column. */
-  changesOf(changes: Fields): (readonly [string, SqlValue])[] {
+  changesOf(
+    changes: Fields,
+    parse: 'parse' | 'parseRead' = 'parse',
+  ): (readonly [string, SqlValue])[] {
     this.expectFields('patch', changes);
     return this.columns
       .filter((column) => changes[column.name] !== undefined)
-      .map((column) => [column.name, column.parse(changes[column.name])] as const);
+      .map((column) => [column.name, column[parse](changes[column.name])] as const);
   }
 
   /** Checks the amounts of `db.add`, and returns the amount of each given counter. */
@@ -255,7 +273,15 @@ export class MergedTable implements RowStore {
     db.run(`DELETE FROM "${this.name}" WHERE ${terms.join(' AND ')}`, params);
   }
 
-  count(db: Database, key: RowKey, counter: string): bigint {
+  /** Separates the counters from a row that a read has returned. */
+  withoutCounts(fields: Fields): [row: Fields, counts: Fields] {
+    const entries = Object.entries(fields);
+    const counts = entries.filter(([name]) => this.counters.includes(name));
+    const others = entries.filter((entry) => !counts.includes(entry));
+    return [Object.fromEntries(others), Object.fromEntries(counts)];
+  }
+
+  count(db: Pick<Database, 'get'>, key: RowKey, counter: string): bigint {
     const sql = `SELECT CAST("${counter}" AS TEXT) AS count FROM "${this.name}" ${this.#where}`;
     return BigInt(db.get<{ count: string }>(sql, key)?.count ?? 0);
   }

@@ -1,15 +1,15 @@
-/** All merged tables of a service, and the methods by which its updates write them. */
+/** All merged tables of a service. */
 
-import { assert, InvariantError } from '../../base/assert.js';
+import { assert } from '../../base/assert.js';
+import type { Edition } from '../../platform/ports/database.js';
 import type { Schema } from '../contract/contract.js';
-import { alternatives, show } from '../../base/text/phrases.js';
 import { tablesMadeBy } from '../sql/schema.js';
-import type { EditOptions, TableDefinitions } from './definition.js';
-import { NEEDS_ORDER } from './definition-check.js';
+import type { TableDefinitions } from './definition.js';
+import { checkTable, NEEDS_ORDER } from './definition-check.js';
 import { describeTable } from './description.js';
 import { NameHistory } from './name-history.js';
-import { type Fields, MergedTable, type RowKey } from './table.js';
-import type { MergedWrite } from './write.js';
+import { linkReferences, withImplied } from './references/declared.js';
+import { MergedTable } from './table.js';
 
 export type MergedTables = ReadonlyMap<string, MergedTable>;
 
@@ -21,7 +21,8 @@ export function mergedTablesOf(
 ): MergedTables {
   const statements = tablesMadeBy(`${schema.causal ?? ''}\n;${schema.forced ?? ''}`).tables;
   const tables = new Map<string, MergedTable>();
-  for (const [name, definition] of Object.entries(definitions)) {
+  for (const [name, definition] of Object.entries(definitions)) checkTable(name, definition);
+  for (const [name, definition] of Object.entries(withImplied(definitions))) {
     const description = describeTable(name, definition, history);
     tables.set(name, new MergedTable(description, { ...definition.key, ...definition.columns }));
     const constraint = new RegExp(`(?:^create unique index \\S+ on| references) ${name} `, 'i');
@@ -30,77 +31,18 @@ export function mergedTablesOf(
       `the merged table ${name} cannot have a unique index or be the parent of a foreign key: ${NEEDS_ORDER}`,
     );
   }
+  linkReferences(tables);
   return tables;
 }
 
-/** Implements the methods of MergedDatabase for one update. Each validates all its input, and passes one write on. */
-export class TableWriter {
-  readonly #tables: MergedTables;
-  readonly #onWrite: (write: MergedWrite) => void;
-
-  constructor(tables: MergedTables, onWrite: (write: MergedWrite) => void) {
-    this.#tables = tables;
-    this.#onWrite = onWrite;
+/** Throws InvariantError if a table has a field that the edition lacks. */
+export function expectEditionFor(definitions: TableDefinitions, edition: Edition): void {
+  for (const [name, { ordering, references = [], firstDefaults = {} }] of Object.entries(
+    definitions,
+  )) {
+    const fields = { references, firstDefaults };
+    const [used] = Object.entries(fields).find(([, field]) => Object.keys(field).length > 0) ?? [];
+    assert(edition >= 3 || ordering !== 'forced', `the forced table ${name} needs \`edition: 3\``);
+    assert(edition >= 3 || used === undefined, `\`${used}\` of ${name} needs \`edition: 3\``);
   }
-
-  put(name: string, row: Fields): void {
-    this.#writeRow('put', name, row);
-  }
-
-  ensure(name: string, row: Fields): void {
-    this.#writeRow('ensure', name, row);
-  }
-
-  patch(name: string, key: Fields, given: Fields, options?: EditOptions): void {
-    const table = this.#table(name);
-    const changes = table.changesOf(given);
-    this.#onWrite({
-      method: 'patch',
-      table,
-      key: wholeKeyOf(table, key),
-      changes,
-      ifMissing: options?.ifMissing,
-    });
-  }
-
-  add(name: string, key: Fields, amounts: Fields, options?: EditOptions): void {
-    const table = this.#table(name);
-    const changes = table.amountsOf(amounts);
-    this.#onWrite({
-      method: 'add',
-      table,
-      key: wholeKeyOf(table, key),
-      changes,
-      ifMissing: options?.ifMissing,
-    });
-  }
-
-  remove(name: string, key: Fields): void {
-    const table = this.#table(name);
-    this.#onWrite({ method: 'remove', table, key: wholeKeyOf(table, key) });
-  }
-
-  removeAll(name: string, fields: Fields): void {
-    const table = this.#table(name);
-    this.#onWrite({ method: 'removeAll', table, key: table.prefixOf(fields) });
-  }
-
-  #writeRow(method: 'put' | 'ensure', name: string, fields: Fields): void {
-    const table = this.#table(name);
-    table.expectFields(method, fields);
-    const values = table.columns.map((column) => column.parse(fields[column.name]));
-    this.#onWrite({ method, table, key: table.keyOf(fields), values });
-  }
-
-  #table(name: string): MergedTable {
-    const table = this.#tables.get(name);
-    if (table !== undefined) return table;
-    const choice = alternatives(name, [...this.#tables.keys()]);
-    throw new InvariantError(`there is no merged table ${show(name)}; ${choice}`);
-  }
-}
-
-function wholeKeyOf(table: MergedTable, key: Fields): RowKey {
-  table.expectFields('key', key);
-  return table.keyOf(key);
 }

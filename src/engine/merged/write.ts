@@ -16,6 +16,8 @@ type WriteTo<Table, Values> = {
   readonly key: RowKey;
   /** The option of a `patch` or `add`, unchecked. Only edition 3 reads it (rule N9). */
   readonly ifMissing?: unknown;
+  /** A reference has added this removal (rule N20). */
+  readonly isCascaded?: boolean;
 } & (
   | { readonly method: 'put' | 'ensure'; readonly values: Values }
   | { readonly method: 'patch'; readonly changes: Changes }

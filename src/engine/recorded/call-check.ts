@@ -3,10 +3,11 @@
 import { assert } from '../../base/assert.js';
 import { FatalError } from '../../base/errors.js';
 import type { Database, SqlValue, StateDatabase } from '../../platform/ports/database.js';
-import { type MergedTables, TableWriter } from '../merged/tables.js';
+import { TableWriter } from '../merged/table-writer.js';
+import type { MergedTables } from '../merged/tables.js';
 import type { MergedWrite } from '../merged/write.js';
 import type { Access, LentDatabase } from '../guard/statement-guard.js';
-import { missingIn, needsIn } from './needed-rows.js';
+import { missingIn, missingParentIn, needsIn } from './needed-rows.js';
 import { forcedWriteIn } from './recorder.js';
 import { StatementRecorder } from './statements.js';
 
@@ -29,7 +30,12 @@ export function missingInCall(db: StateDatabase, call: CheckedCall): string | nu
       // The execution reports the service's error.
       if (error instanceof FatalError) throw error;
     }
-    return forcedWriteIn(call.operation, writes) ?? missingIn(db, writes, needsIn(writes));
+    return (
+      forcedWriteIn(call.operation, writes) ??
+      parentRemovalIn(call.operation, writes) ??
+      missingIn(db, writes, needsIn(writes)) ??
+      missingParentIn(db, writes)
+    );
   };
   let hasSkipped = false;
   const foreseen = missingAfter((writes) =>
@@ -37,8 +43,10 @@ export function missingInCall(db: StateDatabase, call: CheckedCall): string | nu
       apply(new ReadingRecorder(readable, tables, writes, () => (hasSkipped = true))),
     ),
   );
-  // A skipped statement may hide a later write to a forced table.
-  const isInDoubt = foreseen !== null || [...tables.values()].some(({ isForced }) => isForced);
+  // A skipped statement may hide a later write to a forced table, or to a reference.
+  const isInDoubt =
+    foreseen !== null ||
+    [...tables.values()].some(({ isForced, references }) => isForced || references.length > 0);
   if (!hasSkipped || !isInDoubt) return foreseen;
   // Trials cannot nest. A refusal only ends a dry run, and the replica then checks that update again (rule A27).
   if (db.isInTrial === true) return foreseen ?? 'the update needs a check of its own';
@@ -47,10 +55,19 @@ export function missingInCall(db: StateDatabase, call: CheckedCall): string | nu
   return db.inTrial(() =>
     missingAfter((writes) =>
       lend('apply-causal', (writable) =>
-        apply(new StatementRecorder(writable, tables, [], writes)),
+        apply(new StatementRecorder(writable, tables, [], writes, 'call')),
       ),
     ),
   );
+}
+
+/** Each replica would cascade by its own build, so no logged call cascades (rule N20). */
+function parentRemovalIn(operation: string, writes: readonly MergedWrite[]): string | null {
+  const removal = writes.find(
+    ({ method, table }) => method.startsWith('remove') && table.referrers.length > 0,
+  );
+  if (removal === undefined) return null;
+  return `other rows refer to ${removal.table.name}, so a logged call cannot remove its rows: remove \`logs: 'call'\` from ${operation}, and give every replica edition 3`;
 }
 
 /** Skips the writing statements of `apply`, and rejects a later read, which would be wrong. */
@@ -59,7 +76,7 @@ class ReadingRecorder extends TableWriter implements Database {
   readonly #onSkip: () => void;
 
   constructor(db: LentDatabase, tables: MergedTables, writes: MergedWrite[], onSkip: () => void) {
-    super(tables, (write) => writes.push(write));
+    super(tables, (write) => writes.push(write), 'call');
     this.#db = db;
     this.#onSkip = onSkip;
   }

@@ -1,10 +1,12 @@
-/** Finds the rows that an update edits, and so needs (rule N9). */
+/** Finds the rows that an update edits or refers to, and so needs (rules N9, N20). */
 
 import { assert } from '../../base/assert.js';
 import { failureText } from '../../base/text/failure-text.js';
-import { missingRowText } from '../../base/text/missing-row.js';
+import { missingParentText, missingRowText } from '../../base/text/missing-row.js';
 import { show } from '../../base/text/phrases.js';
 import type { Database } from '../../platform/ports/database.js';
+import { missingAmong, parentsNeededBy } from '../merged/references/parents.js';
+import type { Reference } from '../merged/table.js';
 import type { MergedWrite, StoreWrite } from '../merged/write.js';
 
 function needsRow({ method, ifMissing = 'refuse' }: MergedWrite): boolean {
@@ -35,4 +37,13 @@ export function missingIn(
 ): string | null {
   const write = needs.map((at) => writes[at]).find((each) => each && !each.table.has(db, each.key));
   return write ? failureText(missingRowText(write.table.name)) : null;
+}
+
+export const refusalOfOrphan = ({ child, columns, parent }: Reference): string =>
+  failureText(missingParentText(child.name, columns, parent.name));
+
+/** Returns the refusal for the first parent that `db` and the writes lack, or null. */
+export function missingParentIn(db: Database, writes: readonly MergedWrite[]): string | null {
+  const [missing] = missingAmong(parentsNeededBy(writes), (table, key) => table.has(db, key));
+  return missing === undefined ? null : refusalOfOrphan(missing.reference);
 }

@@ -6,7 +6,8 @@ import { isRefusal, orRefusal } from '../../base/refusal.js';
 import type { Database } from '../../platform/ports/database.js';
 import { expectFinished } from '../contract/finished.js';
 import { ReturnedRefusal } from '../contract/returned-values.js';
-import { type MergedTables, TableWriter } from '../merged/tables.js';
+import { TableWriter } from '../merged/table-writer.js';
+import type { MergedTables } from '../merged/tables.js';
 import type { MergedWrite } from '../merged/write.js';
 
 class Recorder extends TableWriter implements Database {
@@ -49,10 +50,14 @@ export function writesOf(
 ): MergedWrite[] {
   const writes: MergedWrite[] = [];
   let isOpen = true;
-  const recorder = new Recorder(tables, (write) => {
-    assert(isOpen, 'an update used the database after it had returned');
-    writes.push(write);
-  });
+  const recorder = new Recorder(
+    tables,
+    (write) => {
+      assert(isOpen, 'an update used the database after it had returned');
+      writes.push(write);
+    },
+    'writes',
+  );
   try {
     const returned = orRefusal(() => apply(recorder));
     if (recorder.misuse !== null) throw recorder.misuse;

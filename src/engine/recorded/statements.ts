@@ -3,7 +3,8 @@
 import { assert } from '../../base/assert.js';
 import { FatalError } from '../../base/errors.js';
 import type { Database, SqlValue } from '../../platform/ports/database.js';
-import { type MergedTables, TableWriter } from '../merged/tables.js';
+import { type Logging, TableWriter } from '../merged/table-writer.js';
+import type { MergedTables } from '../merged/tables.js';
 import type { MergedWrite } from '../merged/write.js';
 import type { LentDatabase } from '../guard/statement-guard.js';
 import { loggedParameter, type LoggedStatement, parameterOf } from './decision.js';
@@ -20,15 +21,24 @@ export class StatementRecorder extends TableWriter implements Database {
     tables: MergedTables,
     statements: LoggedStatement[],
     writes: MergedWrite[],
+    logging: Logging,
     beforeRead: (tables: readonly string[]) => void = () => {},
   ) {
-    super(tables, (write) => {
-      db.expectUsable();
-      writes.push(write);
-    });
+    super(
+      tables,
+      (write) => {
+        db.expectUsable();
+        writes.push(write);
+      },
+      logging,
+    );
     this.#db = db;
     this.#statements = statements;
     this.#beforeRead = beforeRead;
+  }
+
+  protected override get reader(): this {
+    return this;
   }
 
   all<Row>(sql: string, params: readonly SqlValue[] = []): Row[] {

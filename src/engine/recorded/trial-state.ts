@@ -7,6 +7,8 @@ import { assert } from '../../base/assert.js';
 import type { StatementDatabase } from '../../platform/ports/database.js';
 import { compareStamps, type Stamp, stampText } from '../../timestamp/stamp.js';
 import type { UpdateBody } from '../../log/record.js';
+import { isOrphan } from '../merged/references/orphans.js';
+import { missingAmong, parentsNeededBy } from '../merged/references/parents.js';
 import { duplicateAfter, mayDuplicate, type UniqueList } from '../merged/unique.js';
 import {
   type MergedWrite,
@@ -17,7 +19,7 @@ import {
 } from '../merged/write.js';
 import { ForcedWrites } from '../merged/write-schedule.js';
 import { type LoggedStatement, writerOf } from './decision.js';
-import { missingIn, needsIn } from './needed-rows.js';
+import { missingIn, needsIn, refusalOfOrphan } from './needed-rows.js';
 
 type Writer = Pick<UpdateBody, 'stamp' | 'session' | 'digest'>;
 
@@ -125,7 +127,11 @@ export class TriedUpdate {
 
   /** Call this when `apply` has returned a result. */
   onReturned(): void {
-    this.restsOnState ||= this.writes.some(({ table }) => table.isForced);
+    // A cascade must follow every acknowledged child, whatever the clock of that child's writer was (rule N20).
+    this.readsCausal ||= this.writes.some(
+      ({ isCascaded, table }) => isCascaded === true && !table.isForced,
+    );
+    this.restsOnState ||= this.readsCausal || this.writes.some(({ table }) => table.isForced);
   }
 
   /** Returns the refusal for the first edit of a missing row, or null (rule N9). */
@@ -134,6 +140,21 @@ export class TriedUpdate {
     const needs = needsIn(rest);
     if (this.restsOnState && needs.length > 0) this.#trial.catchUp();
     return (this.#missing ??= missingIn(this.#trial.db, rest, needs));
+  }
+
+  /** Returns the refusal for the first written row that ends without its parent, or null (rule N20). */
+  missingParent(): string | null {
+    const needed = parentsNeededBy(this.writes);
+    if (needed.length === 0) return null;
+    const { db } = this.#trial;
+    // An earlier update of the trial may have removed a parent.
+    this.restsOnState = true;
+    this.#trial.catchUp();
+    const missing = missingAmong(needed, (table, key) => table.has(db, key));
+    // Only the final rows show whether an `ensure`, or a patch of a missing row, has had an effect.
+    if (missing.length > 0) this.#runWrites();
+    const orphan = missing.find(({ reference, childKey }) => isOrphan(db, reference, childKey));
+    return orphan === undefined ? null : refusalOfOrphan(orphan.reference);
   }
 
   /** Looks only at the final rows, so that an update can swap two values. */

@@ -145,8 +145,13 @@ function tryOne(
         ),
       ),
     );
-    if (typeof decision !== 'string')
-      return { decision: encodeRefusal({ message: decision.missing }), ending: 'missing-row' };
+    if (typeof decision !== 'string') {
+      const [message, issues] = [decision.missing, recording.issuesOf(decision.missing)];
+      return {
+        decision: encodeRefusal({ message, ...(issues && { issues }) }),
+        ending: 'missing-row',
+      };
+    }
     const logged = sharesTexts && statements.length > 1 ? withSharedTexts(decision) : decision;
     expectFitting(operation, args, logged);
     return { decision: logged, ending: 'result' };

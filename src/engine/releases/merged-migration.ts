@@ -3,7 +3,7 @@
  * them. Other changes are refused, because their result would depend on which writes a replica has executed so far.
  */
 
-import { assert } from '../../base/assert.js';
+import { assert, InvariantError } from '../../base/assert.js';
 import type { Database, StateDatabase } from '../../platform/ports/database.js';
 import { meaningOf, quoted } from '../sql/schema.js';
 import {
@@ -18,6 +18,7 @@ import { RECENT_WRITES, RECENT_WRITES_SCHEMA } from '../merged/recent-writes.js'
 import { listOf, MERGED_MARK } from '../merged/stored-layout.js';
 import type { MergedTable } from '../merged/table.js';
 import type { MergedTables } from '../merged/tables.js';
+import { giveFirstDefault, keepFirstDefault } from './first-defaults.js';
 import { type ColumnChange, changesOf } from './fit/compare.js';
 
 export const REBUILT = 'hearsay_rebuilt';
@@ -107,13 +108,13 @@ export class MergedMigration {
     for (const column of columns.filter(({ hasComputedDefault }) => hasComputedDefault)) {
       assert(
         before.some((old) => old.name.toLowerCase() === column.name.toLowerCase()),
-        `the new column ${name}.${column.name} needs a constant default or .optional(), for the existing rows`,
+        `the new column ${name}.${column.name} needs a constant default or .optional(), for the existing rows; ${giveFirstDefault(column.name)}`,
       );
     }
     const remembersCreation =
       before.some(needsCreation) || this.#withCreations.has(name.toLowerCase());
     for (const change of changesOf(before, columnsOf(db, REBUILT)))
-      expectAllowed(name, change, remembersCreation);
+      expectAllowed(table, change, remembersCreation);
     replaceByRebuilt(db, name, before);
   }
 
@@ -137,8 +138,13 @@ const columnOnlyIn = (table: StoredTable, other: StoredTable): string | undefine
 
 const needsCreation = ({ type }: StoredColumn): boolean => kindOfType(type).needsCreation;
 
-function expectAllowed(table: string, change: ColumnChange, remembersCreation: boolean): void {
+function expectAllowed(
+  { name: table, description }: MergedTable,
+  change: ColumnChange,
+  remembersCreation: boolean,
+): void {
   const { name, type, isNotNull, fallback, keyPosition } = change.after ?? change.before;
+  const column = description.columns.find((each) => each.name.toLowerCase() === name);
   assert(
     change.kind !== 'missing',
     `${table}.${name} is missing from the definition: add "ALTER TABLE ${table} DROP COLUMN ${name}" or RENAME COLUMN`,
@@ -148,13 +154,17 @@ function expectAllowed(table: string, change: ColumnChange, remembersCreation: b
     `the key of ${table} cannot change: restore the old key, and add a new table`,
   );
   if (change.kind === 'optional') return;
+  if (change.kind === 'default' && column?.kind === 'value')
+    throw new InvariantError(
+      `${table}.${column.name} has another default: ${keepFirstDefault(column, change.before)}`,
+    );
   assert(
     change.kind === 'added',
-    `${table}.${name} cannot change its type or default: add a new column, or restore the old declaration and let \`apply\` write the new value`,
+    `${table}.${name} cannot change its type, or become required: add a new column, or restore the old declaration`,
   );
   assert(
     isNotNull === 0 || fallback !== null,
-    `the new column ${table}.${name} needs .default(…) or .optional(), for the existing rows`,
+    `the new column ${table}.${name} needs .default(…) or .optional(), for the existing rows; ${giveFirstDefault(column?.name ?? name)}`,
   );
   const rules = kindOfType(type);
   assert(

@@ -8,7 +8,7 @@ import { NameHistory } from '../merged/name-history.js';
 import { ignoredNeedsWarnings, isLocal } from '../merged/needs.js';
 import { RepeatedTransforms } from '../merged/repeated-transforms.js';
 import { scopesOf } from '../merged/scope.js';
-import { type MergedTables, mergedTablesOf } from '../merged/tables.js';
+import { expectEditionFor, type MergedTables, mergedTablesOf } from '../merged/tables.js';
 import { show } from '../../base/text/phrases.js';
 import { defaultWarnings, incompleteWarnings, operationsOf } from '../contract/operations.js';
 import { impossibleSchemaWarnings } from '../contract/impossible-schemas.js';
@@ -61,6 +61,7 @@ function derivedFrom(definition: ServiceInput<Schemas, Schemas>) {
   }
   const repeated = new RepeatedTransforms(definition.tables ?? {}, definition.updates);
   const edition = new ServiceEdition(definition);
+  expectEditionFor(definition.tables ?? {}, edition.number);
   const limits = new DeclaredLimits(definition);
   const foreignKeys = new ForeignKeys({ ...definition, schema }, tables);
   const migrations = new Migrations(

@@ -22,7 +22,7 @@ import type {
 } from '../contract/contract.js';
 import type { Edition } from '../../platform/ports/database.js';
 import { withVersion } from './default-version.js';
-import type { TableDefinitions } from '../merged/definition.js';
+import type { CheckedReferences, TableDefinitions } from '../merged/definition.js';
 import { declaredTypeOf } from '../merged/column-types.js';
 import { DeclaredTables } from '../releases/fit/declared-tables.js';
 import { objectColumnsOf } from '../releases/object-columns.js';
@@ -54,7 +54,10 @@ export interface CallsOf<
   Values,
   Orderings,
   Results,
+  Scopes extends string = never,
 > {
+  /** Only the type matters. */
+  readonly scopeName?: [Scopes] extends [never] ? string : Scopes;
   readonly queries: {
     readonly [Name in keyof Queries]: {
       readonly args: z.input<Queries[Name]>;
@@ -120,6 +123,7 @@ export function defineService<
   const Bys = unknown,
   Length extends Uninferred = Uninferred,
   Rules extends Edition = Edition,
+  const References = unknown,
 >(
   definition: ServiceFields<
     Queries,
@@ -136,10 +140,11 @@ export function defineService<
     RequiredOutsideCalls<Length> &
     Outcomes<Values, Orderings, Results> &
     ScopeColumns<Bys> &
+    CheckedReferences<NoInfer<Tables>, References> &
     TypedNeeds<NoInfer<keyof Queries>, NoInfer<Scopes>, NoInfer<ScopePrefixes<Tables, Bys>>> &
     TypedCreates<NoInfer<keyof Updates>, NoInfer<Scopes>, NoInfer<ScopePrefixes<Tables, Bys>>> &
     JsonOperations<NoInfer<Values>, NoInfer<Orderings>, NoInfer<Results>>,
-): TypedService<CallsOf<Queries, Updates, Values, Orderings, Results>>;
+): TypedService<CallsOf<Queries, Updates, Values, Orderings, Results, Scopes>>;
 export function defineService(fields: ServiceFields<Schemas, Schemas>): Service {
   const definition = withVersion(fields);
   const checked = checkDefinition(definition);

@@ -1,6 +1,5 @@
 /** Assembles what a service of edition 3 adds. */
 
-import { assert } from '../../base/assert.js';
 import { forEveryReplica } from '../compat/earlier-replica.js';
 import type { Schemas, ServiceInput, Update } from '../contract/contract.js';
 import type { Operations } from '../contract/operations.js';
@@ -34,8 +33,6 @@ export function recordingOf(
   parts: ServiceParts,
 ): Recording | undefined {
   const { tables, migrations } = parts;
-  for (const [table, { isForced }] of tables)
-    assert(migrations !== null || !isForced, `the forced table ${table} needs \`edition: 3\``);
   if (migrations === null) return undefined;
   const plain = new PlainTables(tables);
   const writes = recordedWritesOf(definition, {

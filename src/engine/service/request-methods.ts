@@ -26,6 +26,8 @@ export function argumentMethods(
 ): Pick<
   Service,
   | 'defaultsOf'
+  | 'withPresentNames'
+  | 'withNamesOf'
   | 'schemaOf'
   | 'completeSchemaOf'
   | 'lookUp'
@@ -40,7 +42,13 @@ export function argumentMethods(
     schemaOf: (operation) => (queries.get(operation) ?? updates.get(operation))?.given.jsonSchema,
 
     completeSchemaOf: (operation) =>
-      (queries.get(operation) ?? updates.get(operation))?.complete.jsonSchema,
+      (queries.get(operation) ?? updates.get(operation))?.complete.acceptedSchema,
+
+    withPresentNames: (operation, args) =>
+      updates.get(operation)?.given.withPresentNames(args) ?? args,
+
+    withNamesOf: (operation, sent, args) =>
+      updates.get(operation)?.given.withNamesOf(sent, args) ?? args,
 
     lookUp: async (operation, rawArgs, user, outside) =>
       completeArguments(asked(checked, 'update', updates, operation, user), rawArgs, outside),
@@ -52,8 +60,10 @@ export function argumentMethods(
       );
     },
 
-    generatedArgument: (operation, rawArgs) =>
-      updates.get(operation)?.generated?.complete.missingIn(rawArgs),
+    generatedArgument(operation, rawArgs) {
+      const update = updates.get(operation);
+      return update?.generated?.complete.missingIn(update.given.withPresentNames(rawArgs));
+    },
 
     parsesPlainly(operation) {
       const update = updates.get(operation);
@@ -73,8 +83,8 @@ export function readingMethods(
     },
 
     check(db, operation, logged, user, claims) {
-      const { definition: update, description, defaults } = known(updates, operation);
-      const args = defaults.addTo(logged);
+      const { definition: update, description, defaults, given } = known(updates, operation);
+      const args = defaults.addTo(given.withPresentNames(logged));
       const context = admitted(checked, db, description, args, user, claims);
       const refusal = guard.decide(db, operation, (readable) =>
         orRefusal(() => update.check?.(readable, args, context)),

@@ -105,11 +105,15 @@ export interface Service extends ReleasedServiceMembers {
   readonly recording?: Recording;
   /** Lists the arguments of an update that have a default, or returns null if they are unknown. @internal */
   readonly defaultsOf: (operation: string) => readonly ArgumentPath[] | null;
+  /** Gives an update's arguments their names of this build, if an earlier build has sent or parsed them. @internal */
+  readonly withPresentNames: (operation: string, args: Arguments) => Arguments;
+  /** Gives an update's renamed arguments the names that its caller has sent. @internal */
+  readonly withNamesOf: (operation: string, sent: Arguments, args: Arguments) => Arguments;
   /** The settings of its lookups, by name. */
   readonly settings: Readonly<Record<string, Setting>>;
   /** Returns an operation's arguments as JSON Schema. */
   schemaOf(operation: string): Readonly<Record<string, unknown>> | undefined;
-  /** Like `schemaOf`, with the arguments that a lookup finds. */
+  /** Like `schemaOf`, with the arguments that a lookup finds, and with former names. */
   completeSchemaOf(operation: string): Readonly<Record<string, unknown>> | undefined;
   /** Returns the limits of an operation. Any other name, such as `forget`, gets those of the service. */
   limitsOf(operation: string): ServiceLimits;

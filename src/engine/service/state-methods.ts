@@ -2,10 +2,12 @@
 
 import { assert } from '../../base/assert.js';
 import type { Database } from '../../platform/ports/database.js';
+import { HearsayError } from '../../base/errors.js';
 import { isRefusal } from '../../base/refusal.js';
 import { failureText } from '../../base/text/failure-text.js';
 import { noteUndoneRefusals } from '../calls/refused-writes.js';
 import { RECENT_WRITES_SCHEMA } from '../merged/recent-writes.js';
+import { describeOrphans } from '../merged/references/orphans.js';
 import { forgetWrites } from '../merged/sweep.js';
 import { ForcedWrites, ImmediateWrites } from '../merged/write-schedule.js';
 import { known } from '../contract/operations.js';
@@ -34,7 +36,7 @@ export function applyingMethods(
   const mayMerge = mergesForcedWrites({ edition: edition.number });
   return {
     apply(db, operation, args, context) {
-      const { definition: update, defaults } = known(updates, operation);
+      const { definition: update, defaults, given } = known(updates, operation);
       assert(
         update.ordering === 'causal',
         `${operation} of ${name} is forced, and was run as causal`,
@@ -43,7 +45,12 @@ export function applyingMethods(
         db,
         'apply-causal',
         operation,
-        (guarded) => update.apply(guarded, defaults.addTo(args), applyContextOf(context)),
+        (guarded) =>
+          update.apply(
+            guarded,
+            defaults.addTo(given.withPresentNames(args)),
+            applyContextOf(context),
+          ),
         new ImmediateWrites(context.stamp),
       );
       if (isRefusal(returned)) throw new ReturnedRefusal('REFUSED', failureText(returned));
@@ -51,7 +58,7 @@ export function applyingMethods(
     },
 
     applyForced(db, operation, args, context) {
-      const { definition: update, defaults } = known(updates, operation);
+      const { definition: update, defaults, given } = known(updates, operation);
       assert(
         update.ordering === 'forced',
         `${operation} of ${name} is causal, and was run as forced`,
@@ -61,7 +68,12 @@ export function applyingMethods(
         db,
         'apply-forced',
         operation,
-        (guarded) => update.apply(guarded, defaults.addTo(args), applyContextOf(context)),
+        (guarded) =>
+          update.apply(
+            guarded,
+            defaults.addTo(given.withPresentNames(args)),
+            applyContextOf(context),
+          ),
         mayMerge ? writes : null,
       );
       expectSynchronous(operation, result);
@@ -130,6 +142,14 @@ export function tableMethods(
       const fill = (guarded: Database): unknown =>
         definition.seed?.(guarded, withRecords(source), progress);
       const returned = guard.lend(db, 'seed', 'seed', fill, new ImmediateWrites(''));
+      for (const reference of recording?.references ?? []) {
+        const orphans = describeOrphans(db, reference);
+        if (orphans !== null)
+          throw new HearsayError(
+            'INVALID',
+            `after \`seed\`, ${orphans}: put the parents too, or leave those rows out`,
+          );
+      }
       db.commit();
       progress(1);
       return returned;

@@ -3,6 +3,7 @@
 import { z } from 'zod';
 import type { Schema } from '../contract/contract.js';
 import type { TableDefinition, TableDefinitions } from '../merged/definition.js';
+import { JSON_TEXT } from '../merged/column-kinds.js';
 import type { TableDescription } from '../merged/description.js';
 import { mergedTablesOf } from '../merged/tables.js';
 import { type CreatedTable, createdTablesOf, textOf } from '../sql/created-tables.js';
@@ -13,6 +14,7 @@ import {
   type Encoding,
   encodingOfShape,
   encodingOfType,
+  isJsonText,
   NUMBER,
   OPAQUE_MARK,
   type TableColumns,
@@ -47,9 +49,12 @@ const shapeOf = (schema: z.ZodType): z.core.JSONSchema.JSONSchema =>
 
 function mergedColumnsOf(table: TableDescription, { key, columns }: TableDefinition): Columns {
   const schemas = new Map(Object.entries({ ...key, ...columns }));
-  return table.columns.map(({ name }) => {
+  return table.columns.map(({ name, type }) => {
     const schema = schemas.get(name);
-    return [name, schema === undefined ? NUMBER : encodingOfShape(shapeOf(schema))];
+    const part = schema === undefined ? NUMBER : encodingOfShape(shapeOf(schema));
+    // Beside lists or objects, a single text or number is stored as JSON too.
+    const isMixed = type === JSON_TEXT && !part.every(isJsonText);
+    return [name, isMixed ? [{ kind: 'extracted', part, isOfRows: false }] : part];
   });
 }
 

@@ -1,6 +1,7 @@
 /** The ways in which SQLite holds a value that it has no type for. */
 
 import type { z } from 'zod';
+import { referredBy } from '../contract/schema-parts.js';
 
 type JsonShape = z.core.JSONSchema.JSONSchema;
 
@@ -103,13 +104,6 @@ export function encodingOfShape(
   return [types]
     .flat()
     .flatMap((name): Encoding => SCALARS[name] ?? [{ kind: 'json', shape, root }]);
-}
-
-/** zod refers to a schema that is recursive or has an `id`. */
-function referredBy(reference: string, root: JsonShape): JsonShape {
-  if (reference === '#') return root;
-  const name = reference.slice('#/$defs/'.length);
-  return root.$defs?.[name] ?? root.$defs?.[name.replaceAll('~1', '/').replaceAll('~0', '~')] ?? {};
 }
 
 /** Returns the encoding of what `->>` extracts from JSON by a key or an index. */

@@ -50,7 +50,14 @@ export function deliver(
     const basis = tables && { tables, timestamp: answer.valueTimestamp };
     const isUnsure = outcome.kind === 'missing' && guarantee === 'causal';
     const message = isUnsure ? asPerhapsLate(outcome.message, from) : outcome.message;
-    return failRead(turn, call, id, { code: CODES[outcome.kind], message }, basis);
+    const { issues } = outcome;
+    return failRead(
+      turn,
+      call,
+      id,
+      { code: CODES[outcome.kind], message, ...(issues && { issues }) },
+      basis,
+    );
   }
   const { client, isCheck, request, startedAtMs } = call;
   if (isCheck && request.form?.kind === 'rejected' && outcome.kind !== 'executed')

@@ -43,7 +43,7 @@ import { TombstoneSweeper } from './state/tombstone-sweeper.js';
 import { serviceWork } from './work/service-work.js';
 import type { Standings } from './work/standings.js';
 import { SignatureNews } from './signature-news.js';
-import { Duplicates } from './state/duplicates.js';
+import { duplicateSearch, orphanSearch } from './state/broken-constraints.js';
 import { SecondBodies } from './state/second-bodies.js';
 import { Migrator } from './state/migrator.js';
 import { isLongAbsent, withoutFiles } from './files-part.js';
@@ -91,7 +91,7 @@ export function assemble(
   const eventRelay = new EventRelay({ ...context, host: init.name });
   const signatureNews = new SignatureNews(context, rollout.peers);
   const secondBodies = new SecondBodies(sink);
-  const duplicates = new Duplicates(context);
+  const [duplicates, orphans] = [duplicateSearch(context), orphanSearch(context)];
   const branchGuard = new BranchGuard(context);
   const rebuilder = new Rebuilder(context);
   const rejections = new Rejections(state);
@@ -128,6 +128,7 @@ export function assemble(
     migrator,
     lateRowReview(context, () => tables.reviewRows(rollout.peers.declaring)),
     duplicates,
+    orphans,
     math,
     builds,
     eventLog,
@@ -141,7 +142,16 @@ export function assemble(
     ...resubmission,
     ...{ context, parts, partByKind: partsByKind(parts), address, problems, rollout, math, builds },
     ...{ peerConnections, status, branchGuard, rebuilder, rejections, eventLog },
-    ...{ branchReports, branchQuestions, signatureNews, secondBodies, duplicates, files, tables },
+    ...{
+      branchReports,
+      branchQuestions,
+      signatureNews,
+      secondBodies,
+      duplicates,
+      orphans,
+      files,
+      tables,
+    },
   };
 }
 

@@ -90,6 +90,11 @@ export const REPLICA_METRICS: readonly Metric<ReplicaReading>[] = [
     'Causal updates whose apply failed here, and that wait for a retry or a discard.',
     ({ figures }) => figures.failedUpdates,
   ),
+  gauge(
+    'hearsay_orphan_rows',
+    'Rows whose reference leads to no row, at the latest search.',
+    ({ figures }) => figures.orphans,
+  ),
   counter(
     'hearsay_second_bodies_total',
     'Updates whose id had already executed with another body. The log and the status name each.',

@@ -5,10 +5,19 @@ import type { Source } from '../../platform/ports/source.js';
 import type { ConvergenceInit, ConvergenceSummary } from './convergence/kit.js';
 import type { Service } from '../../engine/service/define.js';
 import type { OnDropped } from '../../engine/environment/dropped-refusals.js';
-import type { PromisesOf } from './workload.js';
+import type { Random } from '../../base/random.js';
+import type { FirstUpdate, RandomUpdate } from './earlier-updates.js';
+import type { DoneOf, PromisesOf } from './workload.js';
 
 export interface ConvergenceOptions<Known extends Service = Service>
-  extends Omit<ConvergenceInit, 'database' | 'environment' | 'random' | 'promises'> {
+  extends Omit<
+    ConvergenceInit,
+    'database' | 'environment' | 'random' | 'promises' | 'makeUpdate' | 'begin'
+  > {
+  /** Returns an update with valid arguments. Choose among few keys, so that updates conflict. See `Workload`. */
+  readonly makeUpdate: (random: Random, ...done: DoneOf<Known>[]) => RandomUpdate;
+  /** Updates that precede each history, in this order. Each must succeed. @default none */
+  readonly begin?: readonly FirstUpdate<RandomUpdate, DoneOf<Known>>[];
   /** A whole number; the same one tries the same histories. @default 1 */
   readonly seed?: number;
   /** What holds in every state, whatever came before it. @default nothing is promised */
@@ -54,16 +63,16 @@ async function check<Known extends Service>(
   try {
     const [database, random] = [environment.databaseFor(service, false), new SeededRandom(seed)];
     const mistakes = new StatementMistakes(database);
-    const makeUpdate: typeof init.makeUpdate = (draws) => mistakes.note(init.makeUpdate(draws));
+    const workload = init as Omit<ConvergenceInit, 'database' | 'random'>;
     const summary = convergenceProperty(service, {
-      ...init,
-      makeUpdate,
+      ...workload,
+      makeUpdate: (draws, done) => mistakes.note(workload.makeUpdate(draws, done)),
       database,
       environment,
       random,
     });
     await mistakes.tryQueries(unwatched, environment, onDropped);
-    const warnings = [...service.warnings, ...mistakes.warnings];
+    const warnings = [...service.warnings, ...mistakes.warnings, ...(summary.warnings ?? [])];
     for (const warning of warnings) process.emitWarning(warning, 'HearsayWarning');
     return warnings.length === 0 ? summary : { ...summary, warnings };
   } finally {

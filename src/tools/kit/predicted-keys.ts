@@ -14,7 +14,8 @@ import { applyContextOf, during } from '../../engine/contract/apply-context.js';
 import type { Schemas, ServiceInput } from '../../engine/contract/contract.js';
 import type { Service } from '../../engine/service/define.js';
 import { restoreRealTime } from '../../engine/environment/real-time.js';
-import { type MergedTables, mergedTablesOf, TableWriter } from '../../engine/merged/tables.js';
+import { TableWriter } from '../../engine/merged/table-writer.js';
+import { type MergedTables, mergedTablesOf } from '../../engine/merged/tables.js';
 import { isPredicted } from '../../engine/recorded/row-marks.js';
 import type { SqlJs } from '../../engine/sqlite/sql-js.js';
 import type { Database, SqlValue, StateDatabase } from '../../platform/ports/database.js';
@@ -72,14 +73,22 @@ class CopyWriter extends TableWriter implements Database {
   readonly arrays: (sql: string, params: readonly SqlValue[]) => SqlValue[][];
 
   constructor(db: DeviceDatabase, tables: MergedTables, writes: Write[]) {
-    super(tables, (write) => {
-      writes.push(predicted(write));
-      runWrite(db, tables, predicted(write));
-    });
+    super(
+      tables,
+      (write) => {
+        writes.push(predicted(write));
+        runWrite(db, tables, predicted(write));
+      },
+      'writes',
+    );
     this.all = db.all.bind(db);
     this.get = db.get.bind(db);
     this.run = db.run.bind(db);
     this.arrays = db.arrays.bind(db);
+  }
+
+  protected override get reader(): this {
+    return this;
   }
 }
 

@@ -3,12 +3,12 @@
 import type { Claims } from '../../base/claims.js';
 import type { Random } from '../../base/random.js';
 import type { Source } from '../../platform/ports/source.js';
-import type { RandomUpdate } from './convergence/kit.js';
+import type { DoneUpdate, DoneUpdates, FirstUpdate, RandomUpdate } from './earlier-updates.js';
 import type { Service, TypedService } from '../../engine/service/define.js';
 
 /** What an operation takes and gives, by its name. */
 type Queries = Readonly<Record<string, { readonly args: unknown; readonly value: unknown }>>;
-type Updates = Readonly<Record<string, { readonly args: unknown }>>;
+type Updates = Readonly<Record<string, { readonly args: unknown; readonly result?: unknown }>>;
 
 /** One update with its arguments, and who makes it where that matters: `UpdateOf<typeof kv>`. */
 export type UpdateOf<Known extends Service> =
@@ -24,6 +24,16 @@ export type UpdateOf<Known extends Service> =
         }[keyof Done]
       : RandomUpdate
     : RandomUpdate;
+
+/** Returns the calls of an operation that have succeeded so far, oldest first. */
+export type DoneOf<Known extends Service> =
+  Known extends TypedService<infer Calls>
+    ? Calls extends { readonly updates: infer Done extends Updates }
+      ? <Name extends keyof Done & string>(
+          operation: Name,
+        ) => readonly DoneUpdate<Done[Name]['args'], Done[Name]['result']>[]
+      : DoneUpdates
+    : DoneUpdates;
 
 /** Arguments may be left out where a query needs none; the user and the claims follow. */
 type Given<Args> =
@@ -58,9 +68,14 @@ export type PromisesOf<Known extends Service> = Readonly<
 export interface Workload<Known extends Service = Service> {
   /**
    * Draws one update. Let it choose among few names, so that updates meet. Arguments that a lookup finds are
-   * given too: tests look nothing up.
+   * given too: tests look nothing up. The second argument gives the ids and results of earlier updates. It is a rest
+   * parameter, so that a program may omit it in its own calls.
    */
-  readonly makeUpdate: (random: Random) => UpdateOf<Known>;
+  readonly makeUpdate: (random: Random, ...done: DoneOf<Known>[]) => UpdateOf<Known>;
+  /** Updates that precede all others, in this order. Each must succeed. @default none */
+  readonly begin?: readonly FirstUpdate<UpdateOf<Known>, DoneOf<Known>>[];
+  /** Accepts rows that lose their parent to a concurrent removal. @default a warning */
+  readonly allowOrphans?: boolean;
   /** @default nothing is promised */
   readonly promises?: PromisesOf<Known>;
   /** Initial data for the service's `seed`. @default none: the tables are empty at first */

@@ -1,6 +1,7 @@
 /** Writes the SQL with which the page browses a table. Names and values are always quoted. */
 
-import type { SqlAnswer, SqlCell } from '../../base/sql-query.js';
+import type { SqlAnswer, SqlCell, SqlReference } from '../../base/sql-query.js';
+import type { Row } from './cells.js';
 
 export interface TableLayout {
   readonly name: string;
@@ -8,6 +9,7 @@ export interface TableLayout {
   readonly columns: readonly string[];
   /** In the order of `columns`. Empty if the replica is too old to report types. */
   readonly types: readonly string[];
+  readonly references?: readonly SqlReference[];
 }
 
 export const TESTS = ['contains', '=', '≠', '<', '>'] as const;
@@ -41,13 +43,32 @@ const namesIn = (list: string): string[] =>
   );
 
 /** Reads the answer that SQL without a statement gets. */
-export const layoutsIn = ({ rows, types }: SqlAnswer): TableLayout[] =>
+export const layoutsIn = ({ rows, types, references }: SqlAnswer): TableLayout[] =>
   (rows as readonly (readonly [string, string, string])[]).map(([name, key, columns], at) => ({
     name,
     key: namesIn(key),
     columns: namesIn(columns),
     types: types?.[at] ?? [],
+    ...(references && { references: references.filter(({ table }) => table === name) }),
   }));
+
+/** A table, with the filters that select one of its rows. */
+export interface Link {
+  readonly table: string;
+  readonly filters: readonly Filter[];
+}
+
+/** Returns the parent to which a cell leads. The last column of a reference stands for all of them. */
+export function linkFrom({ references }: TableLayout, row: Row, column: string): Link | undefined {
+  const reference = references?.find(({ columns }) => columns.at(-1) === column);
+  const values =
+    reference?.columns.map((name) => (row[name] ?? null) as string | number | boolean | null) ?? [];
+  if (reference === undefined || values.includes(null)) return undefined;
+  const filters = reference.key.map(
+    (name, at): Filter => ({ column: name, test: '=', text: String(values[at]) }),
+  );
+  return { table: reference.parent, filters };
+}
 
 /** A count ends here, so that opening the page reads no large table. */
 const COUNTED_ROWS = 10_000;

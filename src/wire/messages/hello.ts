@@ -97,6 +97,7 @@ const operation: z.ZodType<OperationDescription> = z.object({
   checkConsistency: z.enum(['auto', 'causal']).optional(),
   ordering: z.enum(['causal', 'forced']).nullable(),
   hasLookup: z.boolean(),
+  formerArguments: z.array(text).readonly().optional(),
   onlyGenerates: z.boolean().optional(),
   queryMs: whole.optional(),
   administrator: z.boolean(),

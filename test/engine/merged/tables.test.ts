@@ -149,7 +149,6 @@ describe('a merged table', () => {
   it('refuses constraints that need ordering, and points to forced updates', () => {
     for (const changes of [
       withTasks({ unique: [['title']] }),
-      withTasks({ references: { title: 'notes' } }),
       withTasks({ check: 'likes >= 0' }),
       withTasks({ counters: { likes: z.int().min(0) } }),
       withTasks({ indexes: [{ columns: ['title'], unique: true }] }),
@@ -167,7 +166,7 @@ describe('a merged table', () => {
       'without null or a default': withTasks({ key: { id: z.string().nullable() } }),
       'must be a zod schema': withTasks({ key: { id: 'text' } }),
       'repeats a name': withColumns({ likes: z.int() }),
-      'store a date as a number': withColumns({ due: z.date() }),
+      'use z.iso.date()': withColumns({ due: z.date() }),
       'would differ between replicas': withColumns({ rank: z.number().default(Math.random) }),
       'cannot name a table or column': withColumns({ 'a"b': z.int() }),
       'unknown column "titel"': withTasks({ indexes: [['titel']] }),
@@ -352,7 +351,7 @@ describe('the migration of a merged table', () => {
           .default(() => Date.now()),
       }),
       'title cannot change its type': withColumns({ title: z.int() }),
-      'done cannot change its type or default': withColumns({ done: z.boolean().default(true) }),
+      'firstDefaults: { done: false }': withColumns({ done: z.boolean().default(true) }),
       'DROP COLUMN title': withTasks({ columns: { done: TASKS.columns.done } }),
       'there:  create table notes': { tables: { tasks: TASKS } },
       'the key of tasks cannot change': withTasks({ key: { ...TASKS.key, board: z.string() } }),

@@ -84,10 +84,10 @@ describe('a rollback', () => {
       ).to.throw('if the stored version 2 was undone, first start version 1 here once');
   });
 
-  it('advises `apply` for another default', () => {
+  it('prints the entry of `firstDefaults` for another default', () => {
     const later = build({ sales: sales({ note: z.string().default('none') }), cards }, '', '');
     expect(() => new Replica(database, SECOND).start(later)).to.throw(
-      'let `apply` write the new value',
+      'add `firstDefaults: { note: "" }` to the table',
     );
   });
 

@@ -122,6 +122,11 @@ const CASES: readonly Case[] = [
     fires: ['HearsayUpdatesFailed'],
   },
   {
+    when: 'rows have lost their parent',
+    but: { [of('hearsay_orphan_rows', 'process="rm-1"')]: '2x40' },
+    fires: ['HearsayOrphans'],
+  },
+  {
     when: 'a replica keeps an unsettled update',
     but: { [of('hearsay_unsettled_updates', 'process="rm-1"')]: '1x40' },
     fires: ['HearsayUpdatesUnsettled'],

@@ -6,7 +6,7 @@ const urlOf = (path: string): string => new URL(`../../../src/${path}`, import.m
 
 const PROGRAM = `
   import { z } from 'zod';
-  import { defineService } from '${urlOf('engine/contract/define.js')}';
+  import { defineService } from '${urlOf('engine/service/define.js')}';
   import { checkConvergence } from '${urlOf('tools/kit/check-convergence.js')}';
   const query = (fields, run) => ({ about: 'Reads', args: z.object(fields), run });
   const service = defineService({

@@ -125,7 +125,7 @@ export class GuessedUpdate implements UpdateInputs {
     const { id } = update;
     const timeMs = sent?.physicalMs ?? Math.floor(update.timeMs);
     let isRandom = false;
-    const recording = recordWrites(this.#local.tables, (db) => {
+    const recording = recordWrites(this.#local.tables, 'call', (db) => {
       const raw = this.#generated.guess(update.args, timeMs, isRedrawn);
       // A replica seeds the schema with the id alone, so those random numbers are final.
       const args = atTime(timeMs, id, () => this.#local.check.parse(raw));

@@ -11,6 +11,7 @@ import {
 import type { NameHistory } from '../../merged/name-history.js';
 import { defaultAsSql, listOf } from '../../merged/stored-layout.js';
 import { catalogOf } from '../../sql/statement-effects.js';
+import { keepFirstDefault } from '../first-defaults.js';
 import { isMerged } from '../merged-migration.js';
 import { describeMove } from '../stored-moves.js';
 import { type ColumnChange, type ColumnForm, changesOf } from './compare.js';
@@ -24,11 +25,17 @@ export interface Misfit {
   readonly own: ColumnForm;
   /** Completes a sentence whose subject is the other build. */
   readonly words: string;
+  readonly remedy: string;
   /** The SQL condition of the rows that this build may misread. */
   readonly condition: string;
   /** False if a service may intend the change, as when it retires a value of an enum. */
   readonly isCertain: boolean;
 }
+
+const SAME_KEY = 'declare the key as that build does, or give the table a new name';
+const SAME_TYPE = 'declare the type as that build does, or give the column a new name';
+const KEEP_VALUES =
+  'keep the earlier values in the schema, until your updates have changed those rows';
 
 const ROWS_NAMED = 3;
 const TEXT_SHOWN = 80;
@@ -102,20 +109,31 @@ function keyMisfitOf(
   if (own === undefined || key.length === 0) return [];
   const now = keyColumnsOf(table).map(({ name }) => name);
   const words = `gives ${table.name} the key { ${key.map(({ name }) => name).join(', ')} }, and this build { ${now.join(', ')} }`;
-  return [{ kind: 'key', table, own, words, condition: '1', isCertain: moved !== undefined }];
+  return [
+    {
+      kind: 'key',
+      table,
+      own,
+      words,
+      remedy: SAME_KEY,
+      condition: '1',
+      isCertain: moved !== undefined,
+    },
+  ];
 }
 
 function columnMisfitOf(table: TableDescription, change: ColumnChange): Misfit | null {
   if (change.kind === 'missing' || change.kind === 'added') return null;
   const { before, after: own } = change;
-  const { name } = table.columns.find(({ identity }) => identity === own.name) as ColumnDescription;
+  const column = table.columns.find(({ identity }) => identity === own.name) as ColumnDescription;
+  const { name } = column;
   const title = `${table.name}.${name}`;
   switch (change.kind) {
     case 'type': {
       const words = `gives ${title} the type ${before.type}, and this build ${own.type}`;
       // Every other value that misfits shows by itself, and stops the migration or the replay.
       const condition = before.type === JSON_TEXT ? `"${name}" IS NOT ${own.fallback}` : '0';
-      return { kind: 'type', table, own, words, condition, isCertain: false };
+      return { kind: 'type', table, own, words, remedy: SAME_TYPE, condition, isCertain: false };
     }
     case 'default': {
       const [earlier, now] = [before, own].map(({ fallback }) =>
@@ -124,7 +142,8 @@ function columnMisfitOf(table: TableDescription, change: ColumnChange): Misfit |
       const words = `gives ${title} the default ${earlier}, and this build ${now}`;
       // Logs omit a default, so the rows that had the earlier default now show this one.
       const condition = `"${name}" IS ${own.fallback}`;
-      return { kind: 'default', table, own, words, condition, isCertain: true };
+      const remedy = `${keepFirstDefault(column, before)}, or give the column a new name`;
+      return { kind: 'default', table, own, words, remedy, condition, isCertain: true };
     }
     case 'narrowed': {
       const [old, choices = []] = [before.choices, own.choices];
@@ -137,6 +156,7 @@ function columnMisfitOf(table: TableDescription, change: ColumnChange): Misfit |
           own,
           words: `allows ${values} in ${title}, and this build does not`,
         },
+        remedy: KEEP_VALUES,
         condition: `"${name}" NOT IN (${asSql(choices)}) AND "${name}" IS NOT NULL`,
         isCertain: old !== undefined && choices.some((value) => !old.includes(value)),
       };

@@ -73,7 +73,9 @@ function expectUndoneDeclarations(
     for (const column of columnsOf(db, table.name)) {
       const name = identity + spareNameOf(history, table.name, column);
       if ((undone[name] ?? defaultOf(column)) !== defaultOf(column))
-        throw reused(`${table.name}.${column.name} with the default ${undone[name]}`);
+        throw reused(
+          `${table.name}.${column.name} with the default ${undone[name]}, which \`firstDefaults\` can keep`,
+        );
       delete undone[name];
     }
   }

@@ -6,6 +6,8 @@ import { LIMITS } from '../../../base/limits.js';
 import { tableOf } from '../../../base/rows/range-names.js';
 import type { WrittenKey } from '../../../wire/history/change.js';
 import type { UpdateBody } from '../../../log/record.js';
+import { countOrphans } from '../../../engine/merged/references/orphans.js';
+import type { Reference } from '../../../engine/merged/table.js';
 import { countDuplicates, type UniqueList } from '../../../engine/merged/unique.js';
 import { spareReportOf } from '../../../engine/spare/summary.js';
 import type { SpareReport } from '../../../wire/status.js';
@@ -198,6 +200,10 @@ export class ServiceState {
 
   get spareReport(): SpareReport | null {
     return this.#engine.service.recording && !this.#isClosed ? spareReportOf(this.#database) : null;
+  }
+
+  countOrphans(reference: Reference): Generator<undefined, number> {
+    return countOrphans(this.#database, reference);
   }
 
   countDuplicates(list: UniqueList): Generator<undefined, number> {

@@ -29,15 +29,6 @@ export interface DeclaredReview {
   readonly ran: readonly string[];
 }
 
-const REMEDIES: Readonly<Record<Misfit['kind'], string>> = {
-  key: 'declare the key as that build does, or give the table a new name',
-  type: 'declare the type as that build does, or give the column a new name',
-  default: 'declare the default as that build does, or give the column a new name',
-  choices: 'keep the earlier values in the schema, until your updates have changed those rows',
-};
-
-export const remedyOf = ({ kind }: Misfit): string => REMEDIES[kind];
-
 const markOf = (table: string, part: unknown): string =>
   digestOf(JSON.stringify([table, part])).slice(0, 12);
 
@@ -103,7 +94,7 @@ function findingOf(
   return {
     cause: `CHANGED COLUMN: ${title} ${words}`,
     risk: `this build may misread ${rows ?? 'the rows that other builds still write'}`,
-    remedy: REMEDIES[kind],
+    remedy: misfit.remedy,
     refuses: rows !== null && isCertain && !isRunning && previous !== null,
   };
 }

@@ -2,8 +2,7 @@
 
 import { digestOf } from '../../../base/digest.js';
 import { FILE_MARK } from '../../../base/file-reference.js';
-import { orElse } from '../../../base/or-else.js';
-import { isContainer } from '../../../base/json/same-values.js';
+import { jsonIn } from '../../../base/or-else.js';
 import { keyColumnsOf } from '../../../engine/merged/description.js';
 import { listOf } from '../../../engine/merged/stored-layout.js';
 import { keyText } from '../../../engine/releases/fit/declared-tables.js';
@@ -89,11 +88,11 @@ function misfitIn(
   const selected = `SELECT ${listOf([column.column, ...keys])} FROM ${quoted(column.table)}`;
   let found = null;
   database.scan(`${selected} WHERE ${quoted(column.column)} IS NOT NULL`, ([text, ...key]) => {
-    const value = orElse((): unknown => JSON.parse(String(text)), text);
-    // An undone release may have stored plain text or numbers under this name.
-    const part = isContainer(value) ? check(value) : 'a value that is no list or object';
+    // An undone release may have stored plain text under this name.
+    const value = jsonIn(String(text));
+    const part = value === undefined ? 'a value that is no JSON' : check(value);
     // A JSON Schema only approximates the column's schema, as with the length of an emoji.
-    if (part === null || (isContainer(value) && column.keeps(value))) return true;
+    if (part === null || (value !== undefined && column.keeps(value))) return true;
     const row = keyText(Object.fromEntries(keys.map((name, at) => [name, key[at]])));
     found = { change: `${titleOf(column)} rejects a stored row with ${part}`, row };
     return false;

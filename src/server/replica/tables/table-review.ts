@@ -13,16 +13,11 @@ import {
   withForms,
 } from '../../../engine/releases/fit/declarations.js';
 import { notedIn } from '../../../engine/releases/migrations.js';
+import { SAME_TABLES } from '../../../base/text/table-remedies.js';
 import type { ReplicaComponents } from '../components.js';
 import { type Metadata, readMetadata, writeMetadata } from '../metadata.js';
 import { type DeclaringPeer, isRunElsewhere } from '../peer-versions.js';
-import {
-  declaredFindings,
-  marksOf,
-  type OtherBuild,
-  remedyOf,
-  sharedDefaults,
-} from './declared-findings.js';
+import { declaredFindings, marksOf, type OtherBuild, sharedDefaults } from './declared-findings.js';
 import { migrateTables } from './migrate.js';
 import { objectFindings, shapesAfter } from './object-findings.js';
 
@@ -132,13 +127,14 @@ export class TableReview {
       this.#init.service.declaredTables
         .misfitsWith(tables)
         .filter(({ kind }) => kind !== 'choices')
-        .map((misfit) => `${title} ${misfit.words}; ${remedyOf(misfit)}`),
+        .map((misfit) => `${title} ${misfit.words}`),
     );
   }
 
   /** Remembers the names that only this peer declares, and logs its conflicts. Rejects if the journal fails. */
   async onPeer(peer: DeclaringPeer): Promise<void> {
-    for (const conflict of this.conflictsWith([peer])) this.#warn(`TABLES DIFFER: ${conflict}`);
+    for (const conflict of this.conflictsWith([peer]))
+      this.#warn(`TABLES DIFFER: ${conflict}; ${SAME_TABLES}`);
     this.#hidden = this.#hiddenAfter(this.#hidden, peer.declarations);
     if (this.#stored !== null) await this.#noteTables();
   }

@@ -71,12 +71,13 @@ interface Session extends Seen {
   made: number;
 }
 
-/** A history of `length` updates; `make` says what each does. */
+/** A history of `length` updates. `make` gets the updates so far, and those that its session has seen. All others follow the `first` few. */
 export function randomHistory(
   random: Random,
   length: number,
-  make: () => MadeUpdate,
+  make: (history: History, seen: ReadonlySet<number>) => MadeUpdate,
   textOf = readableStamp,
+  first = 0,
 ): History {
   const sessions = Array.from({ length: SESSIONS }, (_, number) => newSession(random, number));
   /** The forced updates so far. Seeing one implies seeing all earlier ones. */
@@ -90,7 +91,7 @@ export function randomHistory(
       continue;
     }
     session.made += 1;
-    const update = make();
+    const update = make(history, session.updates);
     advanceStamp(random, session);
     const stamp = textOf(session, session.name);
     // The stamp was given before the update found its place in the sequence.
@@ -99,6 +100,7 @@ export function randomHistory(
     session.updates.add(history.length);
     if (update.ordering === 'forced') showAll(sequence, session);
     history.push({ ...update, id: `${session.name}:${session.made}`, stamp, after });
+    if (history.length <= first) for (const other of sessions) showAll(other, session);
   }
   return history;
 }

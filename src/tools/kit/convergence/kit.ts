@@ -7,7 +7,6 @@
  */
 
 import { assert } from '../../../base/assert.js';
-import type { Claims } from '../../../base/claims.js';
 import { HearsayError } from '../../../base/errors.js';
 import type { Random } from '../../../base/random.js';
 import type { StateDatabase } from '../../../platform/ports/database.js';
@@ -16,29 +15,30 @@ import type { Arguments } from '../../../engine/contract/contract.js';
 import type { Service } from '../../../engine/service/define.js';
 import {
   clusterStamp,
+  type History,
+  type HistoryUpdate,
   type MadeUpdate,
   type Order,
   randomHistory,
   randomOrder,
 } from './history.js';
+import {
+  type DoneUpdates,
+  failedBeginning,
+  type FirstUpdate,
+  firstUpdateOf,
+  type RandomUpdate,
+  WorkloadNotes,
+} from '../earlier-updates.js';
 import type { Promises } from './promises.js';
 import { isRecordedBy } from '../../../engine/recorded/record-call.js';
 import { SameForAll } from './same-for-all.js';
 import { ConvergenceError, Trial } from './two-orders.js';
+import { Verdicts } from './verdicts.js';
 import { type Environment, LOCALES, type Variation } from './variation.js';
 
 export { ConvergenceError };
-
-/** An update to test. The test chooses its session, stamp and dependencies. */
-export interface RandomUpdate {
-  readonly operation: string;
-  /** The complete arguments, including those that a lookup would add. Generated defaults may be omitted. */
-  readonly args: Readonly<Record<string, unknown>>;
-  /** @default no user */
-  readonly user?: string;
-  /** The claims of the user's token. @default none */
-  readonly claims?: Claims;
-}
+export type { RandomUpdate };
 
 export interface ConvergenceInit {
   /** An empty database, used as scratch space. */
@@ -48,7 +48,11 @@ export interface ConvergenceInit {
   /** The same seed produces the same histories. */
   readonly random: Random;
   /** Returns an update with valid arguments. Choose among few keys, so that updates conflict. */
-  readonly makeUpdate: (random: Random) => RandomUpdate;
+  makeUpdate(random: Random, done: DoneUpdates): RandomUpdate;
+  /** Updates that precede each history, in this order. Each must succeed. @default none */
+  readonly begin?: readonly FirstUpdate[];
+  /** Accepts rows that lose their parent to a concurrent removal. @default a warning */
+  readonly allowOrphans?: boolean;
   /** Invariants that must hold after every update. @default none */
   readonly promises?: Promises;
   /** Initial data for the service's `seed`. @default none: the tables are empty at first */
@@ -97,24 +101,31 @@ const variedIn = (count: number): readonly (readonly Variation[])[] => [
 
 /** Throws ConvergenceError, with a small counterexample, when two replicas could end up different. */
 export function convergenceProperty(service: Service, init: ConvergenceInit): ConvergenceSummary {
-  const { summary, initialState } = tryHistories(service, init);
+  const notes = new WorkloadNotes(service, init.allowOrphans);
+  const { summary, initialState } = tryHistories(service, init, notes);
   const { earlier, ...upgraded } = init;
   // So far, this version has only executed what the earlier version has logged.
   if (earlier !== undefined && service.recording !== undefined)
-    tryHistories(service, { ...upgraded, initialState });
-  return summary;
+    tryHistories(service, { ...upgraded, initialState }, notes);
+  const { warnings } = notes;
+  return warnings.length === 0 ? summary : { ...summary, warnings };
 }
 
 function tryHistories(
   service: Service,
   init: ConvergenceInit & { readonly initialState?: Uint8Array },
+  notes: WorkloadNotes,
 ): { summary: ConvergenceSummary; initialState: Uint8Array } {
-  const { random, histories = 50, updates = 24, orders = 4 } = init;
+  const { random, histories = 50, updates = 24, orders = 4, begin = [] } = init;
   const sameForAll = new SameForAll(service);
-  const trial = new Trial(service, {
-    ...init,
-    promises: sameForAll.listeningTo(init.promises ?? {}),
-  });
+  const trial = new Trial(
+    service,
+    {
+      ...init,
+      promises: sameForAll.listeningTo(init.promises ?? {}),
+    },
+    (database) => notes.onFinalState(database),
+  );
   let reorderings = 0;
   let forced = 0;
   let denied = 0;
@@ -122,12 +133,10 @@ function tryHistories(
   const mayDeny = author.permissions !== undefined || author.recording !== undefined;
   for (let count = 0; count < histories; count++) {
     const draws = random.child(`history ${count}`);
-    const make = (): MadeUpdate => checked(author, service, init.makeUpdate(draws));
-    const made = randomHistory(draws, updates, make, author.recording && clusterStamp);
-    // oxlint-disable-next-line no-restricted-globals -- `makeUpdate` may have read the real clock
-    const clockAheadMs = Date.now();
-    const history = made.map((update) => ({ ...update, clockAheadMs }));
-    const asMade: Order = mayDeny ? trial.permitted(history) : [...history.keys()];
+    const verdicts = drawHistory(service, init, trial, draws);
+    const { history } = verdicts;
+    if (mayDeny || begin.length > 0) noteOutcomes(verdicts, begin.length, notes);
+    const asMade: Order = mayDeny ? verdicts.permitted : [...history.keys()];
     denied += history.length - asMade.length;
     forced += asMade.filter((number) => history[number]?.ordering === 'forced').length;
     const permitted = new Set(asMade);
@@ -164,8 +173,53 @@ function tryHistories(
     throw new HearsayError('INVALID', `this proves nothing: ${cause}; ${remedy}`);
   }
   sameForAll.expectAllCompared();
-  const summary = { updates: histories * updates - denied, denied, forced, reorderings };
+  const summary = {
+    updates: histories * (begin.length + updates) - denied,
+    denied,
+    forced,
+    reorderings,
+  };
   return { summary, initialState: trial.initialState };
+}
+
+function drawHistory(
+  service: Service,
+  init: ConvergenceInit,
+  trial: Trial,
+  draws: Random,
+): Verdicts {
+  const { earlier: author = service, updates = 24, begin = [] } = init;
+  const verdicts = new Verdicts(trial);
+  const make = (made: History, seen: ReadonlySet<number>): MadeUpdate => {
+    const done: DoneUpdates = (operation) => {
+      verdicts.extend(made);
+      return verdicts.doneAmong(seen, operation);
+    };
+    const first = begin[made.length];
+    return checked(
+      author,
+      service,
+      first ? firstUpdateOf(first, done) : init.makeUpdate(draws, done),
+    );
+  };
+  const textOf = author.recording && clusterStamp;
+  verdicts.extend(randomHistory(draws, begin.length + updates, make, textOf, begin.length));
+  return verdicts;
+}
+
+/** Throws HearsayError INVALID if one of the `first` updates has not succeeded. */
+function noteOutcomes(verdicts: Verdicts, first: number, notes: WorkloadNotes): void {
+  for (const [number, verdict] of verdicts.judgeAll().entries()) {
+    const { operation } = verdicts.history[number] as HistoryUpdate;
+    notes.onOutcome(operation, verdict.kind === 'value');
+    if (number < first && verdict.kind !== 'value')
+      throw failedBeginning(
+        operation,
+        'message' in verdict
+          ? verdict.message
+          : 'the rule has denied it, or it needs a missing row',
+      );
+  }
 }
 
 /** Parses an update. Both versions must parse a logged call alike, since they run side by side during an upgrade. */

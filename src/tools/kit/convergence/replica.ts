@@ -11,7 +11,9 @@ import { Engine } from '../../../engine/engine.js';
 import type { Database, StateDatabase } from '../../../platform/ports/database.js';
 import type { Source } from '../../../platform/ports/source.js';
 import type { Outcome, QueryCall } from '../../../wire/messages.js';
-import type { UpdateContext } from '../../../engine/contract/contract.js';
+import { formOfBody } from '../../../log/update-form.js';
+import { decodeDecision } from '../../../engine/recorded/decision.js';
+import type { Ordering, UpdateContext } from '../../../engine/contract/contract.js';
 import type { Service } from '../../../engine/service/define.js';
 import { restoreRealTime } from '../../../engine/environment/real-time.js';
 import { atTime, timeOfStamp } from '../../../engine/environment/update-time.js';
@@ -50,6 +52,11 @@ export interface Run {
   readonly candidate?: number;
 }
 
+/** What a client would learn of an update. A cluster logs no `denied` update, but the kit also applies one that only its `check` refuses. */
+export type Verdict = ForcedResult | { readonly kind: 'denied' };
+
+const CAUSAL_RESULT: Verdict = { kind: 'value', value: null };
+
 export interface Done<State> {
   readonly kind: 'done';
   readonly state: State;
@@ -59,11 +66,19 @@ export interface Done<State> {
   readonly verdicts: readonly string[];
   /** Whether the last `check` failed with UNAUTHORIZED, or the cluster would log no writes for the candidate. */
   readonly isDenied: boolean;
+  /** Of the candidate, unless it is denied. */
+  readonly verdict: Verdict;
 }
 
 type Notes = Omit<Done<unknown>, 'state'>;
 
-const NO_NOTES: Notes = { kind: 'done', results: [], verdicts: [], isDenied: false };
+const NO_NOTES: Notes = {
+  kind: 'done',
+  results: [],
+  verdicts: [],
+  isDenied: false,
+  verdict: CAUSAL_RESULT,
+};
 
 /** A run in progress. */
 interface Progress {
@@ -84,6 +99,7 @@ interface Progress {
   /** Whether the last forced `apply` refused after it had written. */
   hasWritten: boolean;
   isDenied: boolean;
+  verdict: Verdict;
   stage: Stage;
 }
 
@@ -195,6 +211,7 @@ export class ModelReplica {
       current: null,
       hasWritten: false,
       isDenied: false,
+      verdict: CAUSAL_RESULT,
       stage: 'args',
     };
     const engine = new Engine({
@@ -227,8 +244,8 @@ export class ModelReplica {
       return { kind: 'endless', number, stage: progress.stage };
     }
     if (mistake !== null) return mistake;
-    const { results, verdicts, isDenied } = progress;
-    return { kind: 'done', results, verdicts, isDenied };
+    const { results, verdicts, isDenied, verdict } = progress;
+    return { kind: 'done', results, verdicts, isDenied, verdict };
   }
 
   #open(service: Service, state: Uint8Array, variations: readonly Variation[]): StateDatabase {
@@ -303,6 +320,7 @@ function mistakeIn(
   };
   const call = { session: id as SessionId, n: 1, stamp: ZERO_STAMP, operation, user };
   try {
+    let holds = true;
     const body =
       sent === undefined ? { ...call, args, digest: '' } : engine.judge({ ...call, args: sent });
     recorder?.onArguments(number, body.args);
@@ -317,7 +335,8 @@ function mistakeIn(
         caller,
       });
       expectNoFault(operation);
-      progress.verdicts.push(describeVerdict(number, verdict === 'holds'));
+      holds = verdict === 'holds';
+      progress.verdicts.push(describeVerdict(number, holds));
       progress.isDenied = verdict === 'denied';
     }
     const isCandidate = number === progress.candidate;
@@ -325,6 +344,8 @@ function mistakeIn(
     progress.stage = 'apply';
     const logged = loggedBodyOf(progress, update, body, isCandidate);
     progress.isDenied = logged === null;
+    if (isCandidate && logged !== null)
+      progress.verdict = holds ? resultOf(engine, logged, ordering) : REFUSED_BY_CHECK;
     if (isCandidate || logged === null) return null;
     let result: ForcedResult | undefined;
     if (ordering === 'forced') result = engine.applyForced(logged);
@@ -339,6 +360,15 @@ function mistakeIn(
   } catch (error) {
     return { kind: 'threw', number, stage: progress.stage, error };
   }
+}
+
+const REFUSED_BY_CHECK: Verdict = { kind: 'refused', message: 'its check has refused' };
+
+/** A forced call runs here only for its result. The orders of the history report its mistakes. */
+function resultOf(engine: Engine, body: UpdateBody, ordering: Ordering): Verdict {
+  if (ordering === 'causal') return CAUSAL_RESULT;
+  const form = formOfBody(body);
+  return form.kind === 'decision' ? decodeDecision(form.decision)[0] : engine.applyForced(body);
 }
 
 /** Returns null if the cluster logs no writes for the call. Throws what `apply` throws. */

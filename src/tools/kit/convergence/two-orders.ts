@@ -7,7 +7,7 @@ import type { Database } from '../../../platform/ports/database.js';
 import type { Service } from '../../../engine/service/define.js';
 import { causeOf, Recorder } from './cause.js';
 import type { History, Order, OrderPair } from './history.js';
-import { type Done, ModelReplica, type ReplicaInit, type Run } from './replica.js';
+import { type Done, ModelReplica, type ReplicaInit, type Run, type Verdict } from './replica.js';
 import { describeFailure, describeMistake, type Execution, type Mistake } from './report.js';
 import { changesGlobals } from './variation.js';
 
@@ -29,7 +29,14 @@ export class Trial {
   /** Many pairs in a row have the same first order. */
   #first: { readonly order: Order; readonly outcome: Outcome } | null = null;
 
-  constructor(service: Service, init: ReplicaInit) {
+  readonly #onFinalState: (database: Database) => void;
+
+  constructor(
+    service: Service,
+    init: ReplicaInit,
+    onFinalState: (database: Database) => void = () => {},
+  ) {
+    this.#onFinalState = onFinalState;
     this.#service = service;
     this.#earlier = init.earlier?.version ?? null;
     this.#replica = new ModelReplica(service, init);
@@ -46,8 +53,13 @@ export class Trial {
   fails(pair: OrderPair): boolean {
     const [first, second] = runsOf(pair);
     const hashOf = (database: Database): string => this.#service.stateHash(database);
-    if (this.#first?.order !== pair.first)
-      this.#first = { order: pair.first, outcome: this.#execute(first, hashOf) };
+    if (this.#first?.order !== pair.first) {
+      const outcome = this.#execute(
+        first,
+        (database) => (this.#onFinalState(database), hashOf(database)),
+      );
+      this.#first = { order: pair.first, outcome };
+    }
     const one = this.#first.outcome;
     if (one.kind !== 'done') return true;
     const other = this.#execute(second, hashOf);
@@ -57,22 +69,14 @@ export class Trial {
     );
   }
 
-  /**
-   * Returns the updates that a cluster would log. As in a cluster, each update is judged once, by a
-   * replica that has executed its dependencies. Throws ConvergenceError if that replica meets a mistake.
-   */
-  permitted(history: History): Order {
-    const permitted: number[] = [];
-    for (const [candidate, { after }] of history.entries()) {
-      const order = [...permitted.filter((number) => after.has(number)), candidate];
-      const outcome = this.#execute({ history, order, migratesLast: true, candidate }, () => null);
-      if (outcome.kind !== 'done') {
-        const pair = { history, first: order, second: order };
-        throw new ConvergenceError(this.describe(this.shrink(pair)));
-      }
-      if (!outcome.isDenied) permitted.push(candidate);
-    }
-    return permitted;
+  /** Judges the last update of an order. Throws ConvergenceError if the replica meets a mistake. */
+  judge(history: History, order: Order): Verdict {
+    const candidate = order.at(-1) as number;
+    const outcome = this.#execute({ history, order, migratesLast: true, candidate }, () => null);
+    if (outcome.kind === 'done') return outcome.isDenied ? { kind: 'denied' } : outcome.verdict;
+    throw new ConvergenceError(
+      this.describe(this.shrink({ history, first: order, second: order })),
+    );
   }
 
   /** Simplifies a failing pair until every simpler pair passes. */

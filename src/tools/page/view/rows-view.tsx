@@ -4,7 +4,7 @@ import { useState } from 'preact/hooks';
 import { shortened } from '../../../base/text/phrases.js';
 import { cellText } from '../../../client/admin/sql.js';
 import { type Cell, kindsAt, type Row } from '../cells.js';
-import type { Sorting } from '../table-statements.js';
+import type { Link, Sorting } from '../table-statements.js';
 
 /** Longer text is cut, because a cell can hold half a megabyte. */
 const CELL_LENGTH = 500;
@@ -20,19 +20,36 @@ interface RowsProps {
   readonly types?: readonly string[];
   readonly rows: readonly (readonly Cell[])[];
   readonly onUse: (row: Row) => void;
+  readonly links?: {
+    readonly from: (row: Row, column: string) => Link | undefined;
+    readonly onOpen: (link: Link) => void;
+  };
   readonly sorting?: Sorting | null;
   readonly onSort?: (sorting: Sorting) => void;
 }
 
-export function RowsView({ columns, types, rows, onUse, sorting, onSort }: RowsProps) {
+export function RowsView({ columns, types, rows, onUse, links, sorting, onSort }: RowsProps) {
   const [limit, setLimit] = useState(ROWS_AT_ONCE);
   const directionOf = (column: string) =>
     column !== sorting?.column ? undefined : sorting.isDescending ? 'descending' : 'ascending';
   const shown = rows.slice(0, limit);
   const kinds = columns.map((_, at) => kindsAt(shown, at));
   const sideAt = (at: number): string => (kinds[at] === 'number' ? 'right' : '');
-  const use = (row: readonly Cell[]): void =>
-    onUse(Object.fromEntries(columns.map((column, at) => [column, row[at]?.value])));
+  const valuesOf = (row: readonly Cell[]): Row =>
+    Object.fromEntries(columns.map((column, at) => [column, row[at]?.value]));
+  const linked = (text: string, link: Link | undefined) =>
+    link === undefined ? (
+      text
+    ) : (
+      <button
+        type="button"
+        class="link"
+        title={`Show this row of ${link.table}`}
+        onClick={() => links?.onOpen(link)}
+      >
+        {text}
+      </button>
+    );
   return (
     <div class="rows" tabIndex={0}>
       <table>
@@ -63,11 +80,19 @@ export function RowsView({ columns, types, rows, onUse, sorting, onSort }: RowsP
           {shown.map((row) => (
             <tr>
               <td class="use">
-                <button type="button" title={USE} aria-label={USE} onClick={() => use(row)} />
+                <button
+                  type="button"
+                  title={USE}
+                  aria-label={USE}
+                  onClick={() => onUse(valuesOf(row))}
+                />
               </td>
               {row.map(({ kind, text }, at) => (
                 <td class={sideAt(at)} data-kind={kind}>
-                  {shortened(text, CELL_LENGTH)}
+                  {linked(
+                    shortened(text, CELL_LENGTH),
+                    links?.from(valuesOf(row), String(columns[at])),
+                  )}
                 </td>
               ))}
             </tr>

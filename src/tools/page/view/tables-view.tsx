@@ -7,6 +7,8 @@ import {
   countText,
   type Filter,
   layoutsIn,
+  type Link,
+  linkFrom,
   selectionOf,
   type Sorting,
   type TableLayout,
@@ -54,10 +56,10 @@ export function TablesView(props: TablesProps) {
   const [mode, setMode] = useStored('table-mode');
   const [sql, setSql] = useStored('statement');
   const showsSql = mode === 'sql';
-  const open = (name: string): void => {
-    setChosen(name);
+  const open = ({ table, filters }: Link): void => {
+    setChosen(table);
     setMode('rows');
-    onChange({ ...ALL_ROWS, refreshes });
+    onChange({ ...ALL_ROWS, filters, refreshes });
   };
   // A migration can change the list.
   const { value: tables, problem } = useReading(
@@ -82,7 +84,7 @@ export function TablesView(props: TablesProps) {
           <button
             type="button"
             class={name === table.name && !showsSql ? 'on' : ''}
-            onClick={() => open(name)}
+            onClick={() => open({ table: name, filters: ALL_ROWS.filters })}
           >
             {name}
             <small title="rows">{counts?.get(name)}</small>
@@ -104,7 +106,7 @@ export function TablesView(props: TablesProps) {
           onUse={onUse}
         />
       ) : (
-        <TableView key={table.name} {...props} table={table} />
+        <TableView key={table.name} {...props} table={table} onOpen={open} />
       )}
     </section>
   );
@@ -130,7 +132,8 @@ function TableView({
   browsing,
   onChange,
   onUse,
-}: TablesProps & { table: TableLayout }) {
+  onOpen,
+}: TablesProps & { table: TableLayout; onOpen: (link: Link) => void }) {
   const { filters, sorting, offsets, refreshes } = browsing;
   const offset = offsets.at(-1) ?? 0;
   const wanted = { table, filters, sorting, offset, limit: PAGE_ROWS + 1 };
@@ -157,6 +160,7 @@ function TableView({
         types={types}
         onUse={onUse}
         rows={rows}
+        links={{ from: (row, column) => linkFrom(table, row, column), onOpen }}
         sorting={sorting}
         onSort={(chosen) => onChange({ sorting: chosen, offsets: [0] })}
       />
