@@ -9,6 +9,7 @@ import { openSqlDatabase } from '../../src/engine/sqlite/sql-database.js';
 import { loadSqlJsModule } from '../../src/engine/sqlite/sql-js-module.js';
 import { withMarks } from './clients/marks.js';
 import type { PlayComponents, SimulatedService } from './play.js';
+import { withFolders } from './references/folders-service.js';
 import { withRooms } from './rows/rooms-service.js';
 import { withShops } from './rows/shops-service.js';
 import { withTenants } from './clients/tenants.js';
@@ -41,8 +42,13 @@ export async function makeComponents(): Promise<PlayComponents> {
         hungry: await simulatedHungry(inEdition2(hungry)),
       },
       3: {
-        kv: await simulated(withShops(withOffice(withTickets(recordedKv()))), NO_SOURCE),
-        hungry: await simulatedHungry(withShops(withOffice(withTickets(withLoggedCalls(hungry))))),
+        kv: await simulated(
+          withShops(withOffice(withFolders(withTickets(recordedKv())))),
+          NO_SOURCE,
+        ),
+        hungry: await simulatedHungry(
+          withShops(withOffice(withFolders(withTickets(withLoggedCalls(hungry))))),
+        ),
         boards: await simulatedBoards(withTickets(boardsIn(3))),
       },
     },

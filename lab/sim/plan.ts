@@ -67,6 +67,8 @@ export interface Plan {
   readonly hasTenants: boolean;
   /** In edition 3, a further client edits rows that may be missing. */
   readonly hasTickets: boolean;
+  /** With transactions, further clients fill and remove rows that refer to each other. */
+  readonly hasFolders: boolean;
   /** In edition 3, further clients send forced updates that read. */
   readonly hasTransactions: boolean;
   /** With transactions, two devices create scopes, and edit rows that they have only predicted. */
@@ -172,6 +174,7 @@ export function drawPlan(seed: number): Plan {
     hasConsumer: random.child('changes-16').chance(1, 4),
     // No seed that a test names draws tenants from this stream.
     hasTenants: random.child('tenants-3').chance(1, 6),
+    hasFolders: random.child('folders').chance(3, 4),
     hasTickets: random.child('tickets').chance(1, 2),
     hasTransactions: random.child('transactions').chance(2, 3),
     hasShops: random.child('shops').chance(3, 4),
@@ -251,7 +254,8 @@ export function describePlan(plan: Plan): string {
       ? ''
       : `, ${plan.devices} devices${away}${plan.hasRestore ? ', a restore' : ''}`;
   const tickets = plan.hasTickets && plan.edition >= 3 ? ', tickets' : '';
-  const transactions = runsTransactions(plan) ? ', transactions' : '';
+  const folders = plan.hasFolders ? ', folders' : '';
+  const transactions = runsTransactions(plan) ? `, transactions${folders}` : '';
   const shops = runsShops(plan) ? ', shops' : '';
   const older = plan.olderHosts
     .map((name) => `, ${name} with protocol ${olderProtocolOf(plan)}`)

@@ -34,6 +34,7 @@ import { distanceMs, zoneOf } from './sites.js';
 import { RowHolders } from './rows/row-holders.js';
 import { Shopkeepers } from './rows/shopkeepers.js';
 import { speakingProtocol } from './hosts/tapped-transport.js';
+import { Archivists } from './references/archivists.js';
 import { Tenants } from './clients/tenants.js';
 import { Inspector } from './tickets/inspector.js';
 import { Clerks } from './transactions/clerks.js';
@@ -125,6 +126,7 @@ class Run {
   #tenants: Tenants | null = null;
   #inspector: Inspector | null = null;
   readonly #clerks: Clerks | null;
+  readonly #archivists: Archivists | null;
   #rangeWatches: RangeWatches | null = null;
   #offlineExemptions: readonly Exemption[] = [];
   readonly #problems: string[] = [];
@@ -183,6 +185,8 @@ class Run {
     this.#random = new SeededRandom(seed).child('play');
     this.#feed = plan.hasConsumer ? new FeedAudit(this.#world, this.#random.child('feed')) : null;
     this.#clerks = oracle && new Clerks(this.#world, oracle, this.#random.child('clerks'));
+    this.#archivists =
+      oracle && plan.hasFolders ? new Archivists(this.#world, this.#random.child('folders')) : null;
     this.#recorder = new HistoryRecorder(
       plan.service,
       () => this.#world.scheduler.monotonicMs(),
@@ -211,6 +215,7 @@ class Run {
       await this.#finishTenants();
       await this.#finishTickets();
       await this.#finishTransactions();
+      await this.#finishFolders();
       await this.#finishFeed();
       if (this.#problems.length === 0) await this.#rowHolders?.leave();
       await this.#finishOffline();
@@ -338,6 +343,13 @@ class Run {
     if (await this.#world.until(this.#reachesRest())) this.#problems.push(...this.#clerks.finish());
   }
 
+  async #finishFolders(): Promise<void> {
+    if (this.#archivists === null || this.#problems.length > 0) return;
+    await this.#world.until(this.#archivists.playAtRest());
+    if (await this.#world.until(this.#reachesRest()))
+      this.#problems.push(...(await this.#world.until(this.#archivists.finish())));
+  }
+
   async #finishFeed(): Promise<void> {
     if (this.#feed === null || this.#scene === null || this.#problems.length > 0) return;
     this.#problems.push(...(await this.#world.until(this.#feed.finish(this.#scene.lostDisks))));
@@ -416,6 +428,7 @@ class Run {
       this.#playRangeWatches(),
     ];
     if (this.#clerks !== null) load.push(this.#clerks.play(() => this.#isOvertime()));
+    if (this.#archivists !== null) load.push(this.#archivists.play(() => this.#isOvertime()));
     if (this.#feed !== null) load.push(this.#feed.follow(() => this.#isOver()));
     await world.until(Promise.all([...load, this.#strike(scene), this.#watchLogs()]));
   }

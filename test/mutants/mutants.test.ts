@@ -12,6 +12,7 @@ const NEEDED: readonly Rule[] = [
   ...(['K1', 'K2', 'K3', 'K4', 'K5', 'K6', 'K7', 'K8'] as const),
   ...(['L1', 'L2', 'L3', 'L4', 'L5', 'L6'] as const),
   ...(['N2', 'N3', 'N4', 'N5', 'N6', 'N7', 'N8', 'N9', 'N10', 'N11', 'N12', 'N14', 'N15'] as const),
+  'N20',
 ];
 
 const compiled = (file: string): string =>

@@ -28,6 +28,7 @@ import { REPLICA_MUTANTS } from './replica-mutants.js';
 import { REQUEST_MUTANTS } from './request-mutants.js';
 import { SAFEGUARD_MUTANTS } from './safeguard-mutants.js';
 import { RECORDING_MUTANTS } from './recording-mutants.js';
+import { REFERENCE_MUTANTS } from './reference-mutants.js';
 import { TABLE_MUTANTS } from './table-mutants.js';
 
 export const MUTANTS: readonly Mutant[] = [
@@ -48,6 +49,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...IDENTITY_MUTANTS,
   ...SAFEGUARD_MUTANTS,
   ...TABLE_MUTANTS,
+  ...REFERENCE_MUTANTS,
   ...RECORDING_MUTANTS,
   ...CHECKPOINT_MUTANTS,
   ...BACKLOG_MUTANTS,

@@ -19,6 +19,7 @@ const BUSY: Partial<Plan> = {
   ...{ clients: 20, thinkMs: 20, loadMs: 1500, network: { minDelayMs: 1, maxDelayMs: 30 } },
   ...{ faults: [isolatedReplica], healsInTwoSteps: false, hasLargeValues: false, minZones: 1 },
   ...{ frontendTurnMs: 0, hasBursts: false, edition: 3, hasTickets: false, hasTransactions: false },
+  hasFolders: false,
 };
 
 const TICKETS: Partial<Plan> = {
@@ -30,6 +31,11 @@ const TICKETS: Partial<Plan> = {
 const TRANSACTIONS: Partial<Plan> = {
   ...{ ...TICKETS, hasTickets: false, hasTransactions: true, loadMs: 6000, readForMs: 0 },
   ...{ branches: 0, olderHosts: [], network: { minDelayMs: 1, maxDelayMs: 3 } },
+};
+
+const FOLDERS: Partial<Plan> = {
+  ...{ ...TRANSACTIONS, hasFolders: true, hasShops: false, hasConsumer: true },
+  ...{ faults: [], loadMs: 5000 },
 };
 
 async function expectRun(seed: number, plan: Partial<Plan>, feature: string): Promise<void> {
@@ -123,6 +129,9 @@ describe('a simulated cluster', function () {
   it('gives each transaction the result of a serial replay', async () => {
     for (const seed of [1, 2]) await expectRun(seed, TRANSACTIONS, 'transactions');
   });
+
+  it('leaves no orphan in a forced table, and reports each other orphan', () =>
+    expectRun(1, FOLDERS, 'orphans'));
 
   it('keeps callers with different claims apart, in queries, watches and updates', () =>
     expectRun(

@@ -4,6 +4,7 @@ import type { Edition } from '../../../src/platform/ports/database.js';
 import type { Change, WrittenKey } from '../../../src/wire/history/change.js';
 import { keysOfWrites, type TableWrite } from '../../check/boards-model.js';
 import { keysInMarks } from '../clients/marks.js';
+import { keysInFolders } from '../references/folders-service.js';
 import { keysInRooms } from '../rows/rooms-service.js';
 import { keysInShops } from '../rows/shops-service.js';
 import { keysInOffice } from '../transactions/office-service.js';
@@ -19,6 +20,7 @@ export function keysWrittenBy(change: Change, edition: Edition): unknown[] {
   if (edition < 3) return ofAllEditions;
   return [
     ...ofAllEditions,
+    ...keysInFolders(change),
     ...keysInKv(operation, String(key)),
     ...keysInMarks(operation, String(key)),
     ...keysInOffice(change),

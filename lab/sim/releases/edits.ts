@@ -12,11 +12,15 @@ interface Edit {
   /** Adds a name, and fills it. An earlier build of edition 3 keeps those values as spare values. */
   readonly addsValues?: true;
   readonly needsEdition3?: true;
+  /** Joins a release by a draw of its own, so that a seed keeps its other edits. */
+  readonly isExtra?: true;
 }
 
 export const UNIQUE_SEATS = 'CREATE UNIQUE INDEX seats ON bookings (seat)';
 
 const ADDITION = { migration: () => '', addsValues: true, needsEdition3: true } as const;
+
+const EXTRA = { needsEdition3: true, isExtra: true } as const;
 
 const TABLE = {
   trim: {},
@@ -47,6 +51,9 @@ const TABLE = {
   'new-counter': ADDITION,
   'forced-table': { ...ADDITION, isForced: true },
   'deposit-column': { ...ADDITION, isForced: true },
+  'changed-default': EXTRA,
+  'renamed-argument': EXTRA,
+  references: { ...EXTRA, isForced: true },
 } satisfies Record<string, Edit>;
 
 export type EditName = keyof typeof TABLE;
@@ -106,15 +113,16 @@ export class Build {
   }
 }
 
-/** Draws two or three releases, each with up to three edits. In edition 3, at least half of the releases only add. */
+/** Draws two or three releases, each with up to three edits and some extra ones. In edition 3, at least half of the releases only add. */
 export function drawReleases(
   random: Random,
   hasForced: boolean,
   isEdition3: boolean,
 ): EditName[][] {
-  let open = (Object.keys(EDITS) as EditName[]).filter(
+  const allowed = (Object.keys(EDITS) as EditName[]).filter(
     (edit) => (hasForced || !EDITS[edit].isForced) && (isEdition3 || !EDITS[edit].needsEdition3),
   );
+  let open = allowed.filter((edit) => !EDITS[edit].isExtra);
   const draw = (among: (edit: EditName) => boolean): EditName => {
     const all = open.some(among) ? open.filter(among) : open;
     const forced = all.filter((edit) => EDITS[edit].isForced);
@@ -122,10 +130,13 @@ export function drawReleases(
     if (!EDITS[edit].repeats) open = open.filter((each) => each !== edit);
     return edit;
   };
-  return Array.from({ length: random.pick([2, 2, 2, 3]) }, () => {
+  const releases = Array.from({ length: random.pick([2, 2, 2, 3]) }, () => {
     const onlyAdds = isEdition3 && random.chance(1, 2);
     return Array.from({ length: 1 + random.below(3) }, (_, at) =>
       draw(onlyAdds ? (at === 0 ? addsValues : isAdditive) : () => true),
     );
   });
+  for (const edit of allowed)
+    if (EDITS[edit].isExtra && random.chance(1, 2)) random.pick(releases).push(edit);
+  return releases;
 }

@@ -137,6 +137,7 @@ class Play {
       this.#violations.push(...team.violations);
       this.#outcomes.push(
         ...team.outcomes,
+        ...[...new Set(releases.flat())].map((edit) => `seeds with the edit ${edit}`),
         ...[...rollout.reached].map((what) => `seeds with ${what}`),
       );
     }

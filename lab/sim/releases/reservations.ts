@@ -4,6 +4,7 @@ import { z } from 'zod';
 import type { MergedDatabase, TableDefinitions } from '../../../src/engine/merged/definition.js';
 import type { Database } from '../../../src/platform/ports/database.js';
 import type { Build } from './edits.js';
+import { furnish, seatingTablesOf, WRONG_SEATING } from './seating.js';
 
 const [key, number] = [{ call: z.string() }, z.int()];
 
@@ -14,6 +15,7 @@ export function reservationTablesOf(build: Build): TableDefinitions {
   };
   return {
     reservations: { ordering: 'forced', key, columns, unique: [['seat']] },
+    ...seatingTablesOf(build),
     ...(build.has('forced-table') && {
       vouchers: { ordering: 'forced', key, columns: { rank: number } },
     }),
@@ -58,6 +60,7 @@ export function reserve(
     sawSale,
     ...(deposit > 0 && { deposit }),
   });
+  furnish(db, build, call, seat);
   const voucher = build.has('forced-table') ? countOf(db, 'vouchers') : null;
   if (voucher !== null) tables.put('vouchers', { call, rank: voucher });
   return { cents, deposit, voucher };
@@ -82,6 +85,7 @@ export function anomaliesIn(db: Database, build: Build): string[] {
         `${table} AS own WHERE rank != (SELECT count(*) FROM ${table} WHERE rank <= own.rank) - 1`,
     ),
     'reservations WHERE NOT sawSale',
+    ...WRONG_SEATING,
     '(SELECT 1 FROM reservations GROUP BY seat HAVING count(*) > 1)',
   ];
   return queries.filter((from) => countOf(db, from) > 0);

@@ -21,11 +21,12 @@ export function itemSchemaOf(build: Build): z.ZodType<string> {
 
 function argumentsOf(build: Build) {
   const furtherSizes = build.has('tighter-bound') ? 0 : build.has('looser-bound') ? 2 : 1;
+  const size = z.int().max(USUAL_SIZE + furtherSizes);
   return z.object({
     ...key,
     item: itemSchemaOf(build),
     seat: z.int(),
-    size: z.int().max(USUAL_SIZE + furtherSizes),
+    ...(build.has('renamed-argument') ? { measure: size } : { size }),
     note: build.has('optional-to-default') ? z.string().default('none') : z.string().optional(),
     parcels: z.array(
       z.object({
@@ -63,22 +64,35 @@ function tablesOf(
   };
 }
 
+const FIRST_DAYS = 14;
+
+const tablesOfEdition3 = (build: Build): TableDefinitions => ({
+  ...reservationTablesOf(build),
+  warranties: {
+    key,
+    columns: { days: z.int().default(addedValuesOf(build).days) },
+    ...(build.has('changed-default') && { firstDefaults: { days: FIRST_DAYS } }),
+  },
+});
+
 const bookingsOf = (build: Build): string =>
   `CREATE TABLE bookings (position INTEGER PRIMARY KEY, call TEXT NOT NULL, item TEXT NOT NULL, seat INTEGER NOT NULL,
     cents INTEGER NOT NULL${build.has('forced-column') ? ', block INTEGER' : ''}) WITHOUT ROWID;
   ${build.has('unique-index') ? UNIQUE_SEATS : ''}`;
 
-/** The values that a sale writes to the names which edits add. */
+/** The values that a sale writes to the names which edits add or change. */
 export const addedValuesOf = (build: Build) => ({
   tax: build.has('filled-column') ? 19 : 0,
   bonus: build.has('new-counter') ? 3 : 0,
   points: build.has('new-table') ? 5 : 0,
+  days: build.has('changed-default') ? 21 : FIRST_DAYS,
 });
 
 export function tillService(build: Build, edition: Service['edition']): Service {
   const { names } = build;
   const { tax, bonus, points } = addedValuesOf(build);
   const args = argumentsOf(build);
+  const renames = build.has('renamed-argument') && { renamedArgs: { size: 'measure' } };
   // Like a team's code, this relies on its declared defaults.
   const unitsOf = ({ quantity, parcels }: z.output<typeof args>): number =>
     (build.has('new-default') ? Number(quantity) : 1) *
@@ -88,7 +102,10 @@ export function tillService(build: Build, edition: Service['edition']): Service 
     version: build.migrations.length + 1,
     migrations: Object.fromEntries(build.migrations.map((sql, index) => [index + 2, sql])),
     edition,
-    tables: { ...tablesOf(build), ...(edition > 2 && reservationTablesOf(build)) },
+    tables: {
+      ...tablesOf(build),
+      ...(edition > 2 && tablesOfEdition3(build)),
+    },
     schema: { forced: bookingsOf(build) },
     queries: {},
     updates: {
@@ -96,6 +113,7 @@ export function tillService(build: Build, edition: Service['edition']): Service 
         about: 'Records a sale',
         ordering: 'causal',
         args,
+        ...renames,
         apply(db, sale) {
           const { call, item, note = 'none' } = sale;
           db.put(names.sales, {
@@ -113,6 +131,7 @@ export function tillService(build: Build, edition: Service['edition']): Service 
           );
           if (build.has('new-counter')) db.add('tallies', { call }, { bonus });
           if (build.has('new-table')) db.put('cards', { call, points });
+          if (edition > 2) db.put('warranties', { call });
           db.ensure('totals', { item });
           db.add('totals', { item }, { runs: 1 });
           if (!build.has('drop-table')) db.put('drafts', { call });
@@ -122,6 +141,7 @@ export function tillService(build: Build, edition: Service['edition']): Service 
         about: 'Books a seat, and returns its price',
         ordering: 'forced',
         args,
+        ...renames,
         apply(db, booking) {
           const { call, item, seat } = booking;
           if (seat === 0) return refuse('this seat is not for sale');
@@ -140,6 +160,7 @@ export function tillService(build: Build, edition: Service['edition']): Service 
           about: 'Reserves a seat in a declared table, and returns what it has stored',
           ordering: 'forced' as const,
           args: args.extend({ after: z.string().optional() }),
+          ...renames,
           apply: (db: Database, reservation: z.output<typeof args>) =>
             reserve(db, build, reservation, build.priceBy('forced-price') * unitsOf(reservation)),
         },
@@ -158,6 +179,7 @@ export interface Effect {
   readonly tax?: number | null;
   readonly bonus?: number;
   readonly points?: number;
+  readonly days?: number;
 }
 
 export function effectsIn(database: Database, build: Build, edition: number): Map<string, Effect> {
@@ -165,6 +187,7 @@ export function effectsIn(database: Database, build: Build, edition: number): Ma
   const added = [
     build.has('filled-column') ? ', tax' : '',
     build.has('new-counter') ? ', bonus' : '',
+    edition > 2 ? ', (SELECT days FROM warranties WHERE call = tallies.call) AS days' : '',
     build.has('new-table')
       ? ', (SELECT total(points) FROM cards WHERE call = tallies.call) AS points'
       : '',

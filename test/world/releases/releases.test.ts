@@ -20,4 +20,18 @@ describe('releases of a service', () => {
       expect(outcomes.filter((outcome) => outcome === 'calls done')).to.have.length.above(20);
     });
   }
+
+  it('roll out a changed default, a renamed argument and references', async () => {
+    const releases = [
+      ['changed-default', 'references'],
+      ['renamed-argument', 'new-column'],
+    ] as const;
+    const { violations, refusals } = await playReleases({
+      seed: 3,
+      edition: 3,
+      releases,
+      forced: true,
+    });
+    expect([...violations, ...refusals]).to.deep.equal([]);
+  });
 });
