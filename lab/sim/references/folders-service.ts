@@ -118,7 +118,7 @@ const updatesOf = <Ordering>(ordering: Ordering, applies: Record<string, Apply>)
   Object.fromEntries(
     Object.entries(applies).map(([name, apply]) => [
       name,
-      { ordering, args: FILING, apply: apply as () => undefined },
+      { ordering, args: FILING, apply: apply as () => never },
     ]),
   );
 
