@@ -423,6 +423,6 @@ export const DEVICE_MUTANTS: readonly Mutant[] = [
         BegunScopes: (Real) => override(Real, { basisOf: () => undefined }),
       }),
     ],
-    test: inFile('begun-scopes', "reveals nothing of another user's scope"),
+    test: inFile('begun-scopes', 'sends nothing there: createQuietly'),
   },
 ];
