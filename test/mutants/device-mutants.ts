@@ -417,12 +417,12 @@ export const DEVICE_MUTANTS: readonly Mutant[] = [
   {
     id: 'scope-without-basis',
     rule: 'N12',
-    about: 'the updates of a new scope are sent although its name was taken',
+    about: 'the updates of a new scope do not rest on the update that creates it',
     wrappers: [
       wrap<typeof begun>('src/device/begun-scopes.ts', {
         BegunScopes: (Real) => override(Real, { basisOf: () => undefined }),
       }),
     ],
-    test: inFile('begun-scopes', 'sends nothing there: createQuietly'),
+    test: inFile('begun-scopes', 'ends with the withdrawal of its update'),
   },
 ];

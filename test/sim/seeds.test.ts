@@ -45,7 +45,8 @@ const REGRESSIONS = new Map([
 ]);
 
 function planOf(seed: number): Plan {
-  const plan = drawPlan(seed);
+  // Further devices would change the schedule in which these seeds have failed.
+  const plan = { ...drawPlan(seed), hasShops: false };
   return EARLIER_REGRESSIONS.has(seed) && plan.edition > 2 ? { ...plan, edition: 2 } : plan;
 }
 
