@@ -28,7 +28,7 @@ export function askReplica(state: State): Step {
   const query = queryToRepeat(state);
   if (query === null) return hinted(`Run a query first. ${name} then answers that query again.`);
   const isCutOff = condition === 'cut off';
-  const text = `${name} returns${describeLag(faults, name)}; gossip waits for its answer`;
+  const text = `${name} returns${describeLag(faults, name)}; gossip pauses until it answers`;
   const shown = follow({ ...state, replicas: null, screen: 'operations', zoomed: false });
   const { operation, args } = query;
   return callAndRecord(
