@@ -58,7 +58,7 @@ export class SharedRuns {
   readonly #onChange: () => void;
   /** By the id and time of each update, oldest first. */
   readonly #all = new Map<string, Shared>();
-  readonly #versions = new WeakMap<Group, number>();
+  readonly #revisions = new WeakMap<Group, number>();
   readonly #lenders = new Set<Group>();
   readonly #warnings: UnshownWarnings;
   #nesting = 0;
@@ -70,8 +70,8 @@ export class SharedRuns {
   }
 
   /** Rises when the writes change that a group has borrowed. That group must then repeat its predictions. */
-  versionOf(group: Group): number {
-    return this.#versions.get(group) ?? 0;
+  revisionOf(group: Group): number {
+    return this.#revisions.get(group) ?? 0;
   }
 
   /** Writes an update to a group's rows. Returns null if the update shows nothing there. */
@@ -121,7 +121,7 @@ export class SharedRuns {
     if (shared.isBorrowed !== true || isSameJson(earlier?.writes, run?.writes)) return;
     for (const { group } of this.#open.all()) {
       if (group === lender || !(writesTo(earlier, group) || writesTo(run, group))) continue;
-      this.#versions.set(group, this.versionOf(group) + 1);
+      this.#revisions.set(group, this.revisionOf(group) + 1);
       this.#onChange();
     }
   }
