@@ -134,8 +134,16 @@ describe('the advice about a definition', () => {
     ],
     [
       { tables: { books: { ...books, columns: { title: id.default('none') } } } },
-      'restore the old declaration',
-      {},
+      '`firstDefaults: { title: "" }`',
+      {
+        tables: {
+          books: {
+            ...books,
+            columns: { title: id.default('none') },
+            firstDefaults: { title: '' },
+          },
+        },
+      },
       {},
     ],
     [{ tables: { books: { ...books, unique: [['title']] } } }, "`ordering: 'forced'`", unique, {}],

@@ -45,8 +45,8 @@ const REGRESSIONS = new Map([
 ]);
 
 function planOf(seed: number): Plan {
-  // Further devices would change the schedule in which these seeds have failed.
-  const plan = { ...drawPlan(seed), hasShops: false };
+  // Further devices and clients would change the schedule in which these seeds have failed.
+  const plan = { ...drawPlan(seed), hasShops: false, hasFolders: false };
   return EARLIER_REGRESSIONS.has(seed) && plan.edition > 2 ? { ...plan, edition: 2 } : plan;
 }
 
