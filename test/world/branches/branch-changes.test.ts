@@ -184,6 +184,11 @@ describe('the members of a cluster with branches', function () {
     const operator = await scene.clientAt('rm-1');
     await world.until(operator.recover({ plan: 'fire', survivors: ['rm-1'], lost }));
     await world.until(operator.update('put', { key: 'a', value: 2 }));
+    // The cluster is also at rest between the branch's rejoining and its resubmission.
+    scene.reconnect('br-1');
+    await scene.await('the resubmission', 30_000, () =>
+      world.said.some((line) => line.includes('3 updates of the previous identity')),
+    );
     await scene.expectVisits(3);
   });
 
