@@ -133,6 +133,7 @@ describe('merged tables in a cluster', function () {
   it('merge failed comments and removals at their write times, if they are retried days later', async () => {
     await begin(deskOf(2));
     await comment('before a failed removal', 2);
+    await expectEverywhere(['before a failed removal']);
     isBroken = true;
     await comment('failed').catch(String);
     await drop(2).catch(String);
