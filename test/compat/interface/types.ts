@@ -49,6 +49,12 @@ function exportsOf(checker: Checker, entry: string, module: TypeSymbol): Member[
   });
 }
 
+/** A parameter whose type depends on the call accepts its constraint in some calls. */
+const widestOf = (checker: Checker, type: Type | undefined): Type | undefined =>
+  type?.isUnionType() && type.getTypes().some(({ flags }) => flags & TypeFlags.Conditional)
+    ? (checker.getBaseConstraintOfType(type) ?? type)
+    : type;
+
 /** Returns properties, parameters `(N)` and results `()`. A standard type, such as Promise, has only its arguments `<N>`. */
 function membersOf(checker: Checker, path: string, type: Type): Member[] {
   if (
@@ -73,7 +79,7 @@ function membersOf(checker: Checker, path: string, type: Type): Member[] {
     .flatMap((signature) => [
       ...signature.getParameters().map((parameter, index) => ({
         path: `${path}(${index})`,
-        type: checker.getTypeOfSymbol(parameter),
+        type: widestOf(checker, checker.getTypeOfSymbol(parameter)),
       })),
       { path: `${path}()`, type: checker.getReturnTypeOfSignature(signature) },
     ]);
