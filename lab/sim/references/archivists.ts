@@ -70,6 +70,11 @@ export class Archivists {
     } catch (error) {
       this.#report(`a call at rest has failed: ${asError(error).message}`);
     }
+    for (const operation of ['addComment', 'addSheet']) {
+      const ending = await guest.update(operation, filing).catch(asError);
+      if (!(ending instanceof HearsayError))
+        this.#report(`${operation} was done in a removed folder`);
+    }
     for (let left = LAST_RACES; left > 0; left--) await this.#race(owner, guest);
     for (const client of [owner, guest]) await client.close();
   }
