@@ -34,20 +34,15 @@ export function cellTypesOf(schema: z.core.$ZodType): CellType[] {
   return [{ allowed, meaningsOf, schema: schema as z.ZodType }];
 }
 
-/** Asks the declaration, because `z.coerce.number()` would also accept null, as 0. */
-export function isNullable(schema: z.core.$ZodType): boolean {
-  const def = definitionOf(schema);
-  if (def.type === 'nullable' || def.type === 'null') return true;
-  if ('innerType' in def) return isNullable(def.innerType);
-  if (def.type === 'pipe') return isNullable(def.in);
-  return def.type === 'union' && def.options.some(isNullable);
-}
+export const isWhole = (schema: z.ZodType): boolean =>
+  (schema as z.ZodNumber).format?.includes('int') === true;
 
 type Reader = readonly [allowed: string, meaningsOf: CellType['meaningsOf']];
 
 function readerOf(schema: z.ZodType): Reader {
   const { type } = schema.def;
-  if (type === 'number') return ['a number', numberMeanings];
+  if (type === 'number')
+    return ['a number', (text) => numberMeanings(text, isWhole(schema) ? 'count' : 'measure')];
   if (type === 'boolean') return ['true or false', truthMeanings];
   if (type === 'bigint')
     return ['a whole number', (text) => (/^-?\d+$/.test(text) ? [{ value: BigInt(text) }] : [])];

@@ -1,6 +1,6 @@
 /** Lists what a number or a date in a CSV file can mean. Each meaning names the notation that it assumes. */
 
-import { numbersIn } from './numbers.js';
+import { type NumberUse, numbersIn } from './numbers.js';
 
 export type Notation = '.' | ',' | 'day-first' | 'month-first';
 
@@ -10,12 +10,12 @@ export interface Meaning<Value = unknown> {
   readonly notation?: Notation;
 }
 
-export function numberMeanings(text: string): Meaning<number>[] {
+export function numberMeanings(text: string, use?: NumberUse): Meaning<number>[] {
   const digits = text.normalize('NFKC').replace(/^[-−+]\s*/, '');
   const sign = /^[-−]/.test(text.normalize('NFKC')) ? -1 : 1;
   const marks = digits.match(/[.,]/g) ?? [];
   const last = marks.at(-1) as '.' | ',' | undefined;
-  return numbersIn(digits).map((magnitude, at) => {
+  return numbersIn(digits, use).map((magnitude, at) => {
     // Adding 0 turns -0 into 0.
     const value = sign * magnitude + 0;
     if (last === undefined) return { value };

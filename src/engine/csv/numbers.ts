@@ -27,9 +27,16 @@ const LOSSES: readonly (readonly [RegExp, string])[] = [
 
 /** R writes 100000 as `1e+05`. From `1e+06` on, other programs write so too, and round. */
 const R_EXPONENT = 5;
+/** `printf` and awk round to this many digits. */
+const PRINTF_DIGITS = 6;
+/** No safe integer, and so no id, has a greater exponent. */
+const ID_EXPONENT = 15;
+
+/** Decides which numbers with an exponent count as rounded: a rounded id is lost, but a measure is always rounded. */
+export type NumberUse = 'id' | 'count' | 'measure';
 
 /** Returns every number that the text may mean, or none if digits were lost. */
-export function numbersIn(text: string): readonly number[] {
+export function numbersIn(text: string, use: NumberUse = 'id'): readonly number[] {
   const found = new Set<number>();
   // Full-width digits become digits, and all kinds of blanks one. An apostrophe in front says "text".
   const number = text.normalize('NFKC').replaceAll('’', "'").replace(/^'/, '');
@@ -38,7 +45,7 @@ export function numbersIn(text: string): readonly number[] {
   const grouped = GROUPED.exec(number);
   if (grouped !== null) found.add(valueOf(grouped[1]?.replace(/[^0-9]/g, ''), grouped[3]));
   const scientific = SCIENTIFIC.exec(number);
-  if (scientific !== null && !isRounded(scientific)) {
+  if (scientific !== null && !isRounded(scientific, use)) {
     found.add(valueOf(scientific[1], scientific[2], scientific[5]));
   }
   return [...found];
@@ -64,7 +71,20 @@ const valueOf = (whole = '', fraction = '', exponent = '0'): number =>
   Number(`${whole || '0'}.${fraction || '0'}e${exponent}`);
 
 /** With fewer decimals than the exponent says, the last digits may have been others than 0. */
-function isRounded([, , decimals = '', letter, plus, exponent]: RegExpExecArray): boolean {
+function isRounded(
+  [, whole = '', decimals = '', letter, plus, exponent]: RegExpExecArray,
+  use: NumberUse,
+): boolean {
   if (Number(exponent) <= decimals.length || plus === '') return false;
-  return letter === 'E' || Number(exponent) > R_EXPONENT;
+  if (use === 'measure' && Number(exponent) > ID_EXPONENT) return false;
+  // A spreadsheet writes the capital letter, and saves only the digits that it shows.
+  if (letter === 'E') return true;
+  if (Number(exponent) <= R_EXPONENT || use === 'measure') return false;
+  return use === 'id' || whole.length + decimals.length >= PRINTF_DIGITS;
+}
+
+/** Whether an exponent stands for digits that the text lacks. */
+export function mayBeRounded(text: string): boolean {
+  const scientific = /e\+/i.test(text) ? SCIENTIFIC.exec(text.replace(/^[-+]/, '')) : null;
+  return scientific !== null && isRounded(scientific, 'id');
 }

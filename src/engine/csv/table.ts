@@ -110,8 +110,16 @@ export class CsvTable {
 
   /** An error that names the row's place. */
   wrong(row: SourceRow | undefined, what: string): HearsayError {
-    const where = `${this.#file} in ${this.#label}, line ${row?.line ?? 1}`;
-    return new HearsayError('INVALID', `${where}: ${what}`);
+    return new HearsayError('INVALID', this.#located(row, what));
+  }
+
+  /** Reports an assumption about a row to the user. */
+  report(row: SourceRow, what: string): void {
+    this.#notice?.(this.#located(row, what));
+  }
+
+  #located(row: SourceRow | undefined, what: string): string {
+    return `${this.#file} in ${this.#label}, line ${row?.line ?? 1}: ${what}`;
   }
 
   #textOf(field: string): string {

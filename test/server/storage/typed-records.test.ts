@@ -69,6 +69,53 @@ describe('source.records', () => {
     );
   });
 
+  it('requires the column of a z.preprocess that needs text', () => {
+    const code = z.preprocess((cell) => String(cell), z.string());
+    const rows = withRecords(new TextSource('id,n\n1,2')).records(
+      't.csv',
+      z.object({ id: z.int(), n: z.int(), code }),
+    );
+    expect(() => [...rows]).to.throw('lacks code');
+  });
+
+  describe('with an ambiguous number', () => {
+    function read(text: string, stock: z.ZodType = z.int()) {
+      const source = new TextSource(`price;stock\n${text}`);
+      const rows = withRecords(source).records('t.csv', z.object({ price: z.number(), stock }));
+      return { stocks: Array.from(rows, (row) => row.stock), notices: source.notices };
+    }
+
+    it("follows the other columns' decimal sign, and reports that once", () => {
+      expect(read('3.49;12.000\n2;7.000')).to.deep.equal({
+        stocks: [12, 7],
+        notices: [
+          't.csv in data, line 2: stock is "12.000", which reads as 12, because price is "3.49" in line 2',
+        ],
+      });
+      expect(read('3,49;12.000\n2;2.500').stocks).to.deep.equal([12_000, 2500]);
+      expect(read('3,49;1,250', z.number()).stocks).to.deep.equal([1.25]);
+    });
+
+    it('does not multiply a fraction to make it whole', () => {
+      expect(() => read('3.49;12.000\n2;2.500')).to.throw(
+        'line 3: stock is "2.500", which reads as 2.5',
+      );
+      expect(() => read('3,49;2,500')).to.throw('but it must be whole');
+    });
+
+    it('reports a reading that only the schema supports', () => {
+      expect(read('3;2.500').notices).to.deep.equal([
+        't.csv in data, line 2: stock is "2.500", which reads as 2500, because "2.500" in line 2 must be whole',
+      ]);
+    });
+
+    it('reports an exponent and a fallback', () => {
+      expect(read('1e+06;many\n2e+06;few', z.int().catch(0)).notices.join('\n')).to.match(
+        /^.*line 2: price is "1e\+06", which was read as 1000000.*\n.*line 2: stock is "many".*fallback.*$/,
+      );
+    });
+  });
+
   const accepted: [z.ZodType, string, unknown[], RecordOptions?][] = [
     [z.number(), ' -4,5 |+2|1 234|1,234.5|1e-3|−1', [-4.5, 2, 1234, 1234.5, 0.001, -1]],
     [z.number(), '1,234|0,5|1.234', [1.234, 0.5, 1234]],
@@ -99,6 +146,19 @@ describe('source.records', () => {
     ],
     [z.iso.datetime({ local: true }), '14.03.2024 9:05', ['2024-03-14T09:05:00']],
     [z.date().transform(Number), '2 Jan 1970', [86_400_000]],
+    [z.int(), '1e+06|2.5e+07|-3e+09', [1e6, 25e6, -3e9]],
+    [z.number(), '1e+06|5.972e+24|5.972E+24|1.23457e+08', [1e6, 5.972e24, 5.972e24, 123_457_000]],
+    [z.preprocess((cell) => String(cell).toUpperCase(), z.string()), '|t-1', ['', 'T-1']],
+    [z.preprocess((cell) => `${cell}`.split('+'), z.array(z.string())), '|a+b', [[''], ['a', 'b']]],
+    [z.preprocess((cell) => (cell === '' ? null : cell), z.string().nullable()), '|x', [null, 'x']],
+    [z.preprocess((cell) => (cell as string).replace('-', ''), z.string()), '|1-2', ['', '12']],
+    [z.preprocess((cell) => cell ?? 'none', z.string()), '|y', ['none', 'y']],
+    [z.preprocess((cell) => cell && Number(cell), z.number().optional()), '|3', [undefined, 3]],
+    [z.preprocess((cell) => (Number(cell) >= 0 ? Number(cell) : -1), z.int()), '|4', [-1, 4]],
+    [z.number().min(0).catch(0), 'on request|-1||2.5', [0, 0, 0, 2.5]],
+    [z.enum(['tea', 'other']).catch('other'), 'Tea|jam', ['tea', 'other']],
+    [z.iso.date().nullable().catch(null), 'soon|14.3.2024', [null, '2024-03-14']],
+    [z.boolean().catch(false).optional(), 'maybe|yes', [false, true]],
   ];
   for (const [schema, cells, values, options] of accepted)
     it(`reads ${cells}`, () => void expect(column(schema, cells, options)).to.deep.equal(values));
@@ -108,7 +168,11 @@ describe('source.records', () => {
     [z.coerce.number(), '2|', 'a is empty'],
     [z.number().max(5), '1,234', "may be 1.234 or 1234: pass { decimal: ',' } or { decimal: '.' }"],
     [z.int(), '1.000', 'may be 1 or 1000'],
-    [z.int(), '1.234|2.0', 'a cannot be "1.234"'],
+    [z.int(), '1.234|2.0', 'reads as 1.234, because a is "2.0" in line 3; but it must be whole'],
+    [z.int(), '4.00638e+12', 'has lost digits'],
+    [z.number(), '4.00638E+12', 'has lost digits'],
+    [z.number().catch(0), '1,234', 'may be 1.234 or 1234'],
+    [z.string().transform((text) => JSON.parse(text)), '{', 'line 2: a function of the schema'],
     [z.number(), '4,5', 'contradicts {"decimal":"."}', { decimal: '.' }],
     [z.number(), '12345678901234567890', 'would round'],
     [z.number(), '4. Mai', 'a spreadsheet turned into a date'],
