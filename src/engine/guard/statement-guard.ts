@@ -26,11 +26,12 @@ import type {
 } from '../../platform/ports/database.js';
 import type { Ordering } from '../contract/contract.js';
 import { stoppedCalls } from '../environment/stopped-calls.js';
+import type { EditOptions } from '../merged/definition.js';
 import { RECENT_WRITES } from '../merged/recent-writes.js';
 import type { Fields } from '../merged/table.js';
 import { TableWriter } from '../merged/table-writer.js';
 import type { MergedTables } from '../merged/tables.js';
-import type { WriteSchedule } from '../merged/write-schedule.js';
+import type { ObservingSchedule } from '../merged/write-schedule.js';
 import { alternatives, show } from '../../base/text/phrases.js';
 import {
   DATE_FUNCTIONS,
@@ -160,7 +161,7 @@ export class StatementGuard {
     access: Access,
     operation: string,
     use: (guarded: LentDatabase) => Result,
-    schedule: WriteSchedule | null = null,
+    schedule: ObservingSchedule | null = null,
   ): Result {
     const guarded = this.#open(db, access, operation);
     if (schedule !== null && this.#merged.size > 0) {
@@ -176,8 +177,9 @@ export class StatementGuard {
           announce(db, write);
           const whole = widened(db, write);
           // The guard knows no table of spare values.
-          schedule.add((stamp) =>
-            mergeWrite(whole === write ? merging : db, whole, stamp, db.isMeasuring),
+          schedule.add(
+            (stamp) => mergeWrite(whole === write ? merging : db, whole, stamp, db.isMeasuring),
+            write,
           );
         },
         'call',
@@ -442,12 +444,12 @@ class GuardedDatabase implements Database, Caller {
     this.#expectWriter().ensure(table, row);
   }
 
-  patch(table: string, key: Fields, changes: Fields): void {
-    this.#expectWriter().patch(table, key, changes);
+  patch(table: string, key: Fields, changes: Fields, options?: EditOptions): void {
+    this.#expectWriter().patch(table, key, changes, options);
   }
 
-  add(table: string, key: Fields, amounts: Fields): void {
-    this.#expectWriter().add(table, key, amounts);
+  add(table: string, key: Fields, amounts: Fields, options?: EditOptions): void {
+    this.#expectWriter().add(table, key, amounts, options);
   }
 
   remove(table: string, key: Fields): void {

@@ -194,6 +194,12 @@ export class MergedTable implements RowStore {
     return db.get(this.#has, key) !== undefined;
   }
 
+  /** `values` has a value for each of `columns`. */
+  hasValues(db: Database, key: RowKey, values: readonly SqlValue[]): boolean {
+    const same = this.columns.map(({ name }) => ` AND "${name}" IS ?`).join('');
+    return db.get(this.#has + same, [...key, ...values]) !== undefined;
+  }
+
   upsert(db: Database, key: RowKey, values: readonly SqlValue[]): void {
     db.run(this.#upsert, [...key, ...values]);
   }

@@ -6,6 +6,7 @@
 import type { ArgumentIssue } from '../../base/errors.js';
 import type { Database, SqlValue } from '../../platform/ports/database.js';
 import { listOf } from './stored-layout.js';
+import type { MergedTable, RowKey } from './table.js';
 import type { MergedWrite } from './write.js';
 
 export interface UniqueList {
@@ -23,20 +24,31 @@ export function duplicateAfter(
   scopeLength: (table: string) => number = () => 0,
 ): UniqueList | null {
   for (const write of writes) {
-    const { name, key, unique } = write.table;
-    for (const columns of unique.filter((list) => setsAnyOf(write, list))) {
-      const keys = key.map((column) => column.name);
-      const terms = [
-        ...keys.map((column) => `own."${column}" = ?`),
-        ...[...keys.slice(0, scopeLength(name)), ...columns].map(
-          (column) => `other."${column}" = own."${column}"`,
-        ),
-      ];
-      const rows = `SELECT 1 FROM "${name}" own CROSS JOIN "${name}" other WHERE ${terms.join(' AND ')}`;
-      if (db.get(`${rows} LIMIT 1 OFFSET 1`, write.key)) return { table: name, columns };
-    }
+    const { table, key } = write;
+    for (const columns of table.unique.filter((list) => setsAnyOf(write, list)))
+      if (isDuplicate(db, table, columns, key, scopeLength(table.name)))
+        return { table: table.name, columns };
   }
   return null;
+}
+
+/** Whether another row has the same values in `columns` as the row with this key. */
+export function isDuplicate(
+  db: Database,
+  table: MergedTable,
+  columns: readonly string[],
+  key: RowKey,
+  scopeLength = 0,
+): boolean {
+  const keys = table.key.map((column) => column.name);
+  const terms = [
+    ...keys.map((column) => `own."${column}" = ?`),
+    ...[...keys.slice(0, scopeLength), ...columns].map(
+      (column) => `other."${column}" = own."${column}"`,
+    ),
+  ];
+  const rows = `FROM "${table.name}" own CROSS JOIN "${table.name}" other WHERE ${terms.join(' AND ')}`;
+  return db.get(`SELECT 1 ${rows} LIMIT 1 OFFSET 1`, key) !== undefined;
 }
 
 const setsAnyOf = (write: MergedWrite, columns: readonly string[]): boolean =>
@@ -55,6 +67,20 @@ export const refusalOfDuplicate = ({
   issues: columns.map((column) => ({ path: [column], message: 'is already taken' })),
 });
 
+const filledIn = (columns: readonly string[]): string =>
+  columns.map((column) => `"${column}" IS NOT NULL`).join(' AND ');
+
+/** Names the first values that several rows share, and counts the others; or returns null. It reads the whole index at once. */
+export function describeDuplicates(db: Database, { table, columns }: UniqueList): string | null {
+  const list = listOf(columns);
+  const shared = `SELECT ${list} FROM "${table}" WHERE ${filledIn(columns)} GROUP BY ${list} HAVING count(*) > 1`;
+  const first = db.get(shared);
+  if (first === undefined) return null;
+  const count = Number(db.get(`SELECT count(*) AS n FROM (${shared})`)?.['n']);
+  const others = count === 1 ? '' : ` and ${count - 1} further ${count === 2 ? 'value' : 'values'}`;
+  return `several rows of ${table} share ${JSON.stringify(first)}${others}, although ${columns.join(' with ')} is unique`;
+}
+
 const SLICE_ROWS = 10_000;
 
 /** Counts the values that several rows share. It yields after each slice, and the rows may change in between. */
@@ -63,7 +89,7 @@ export function* countDuplicates(
   { table, columns }: UniqueList,
 ): Generator<undefined, number> {
   const [list, marks] = [listOf(columns), columns.map(() => '?').join(', ')];
-  const filled = columns.map((column) => `"${column}" IS NOT NULL`).join(' AND ');
+  const filled = filledIn(columns);
   const bound = (operator: string, values: readonly SqlValue[]): string =>
     values.length === 0 ? '' : `AND (${list}) ${operator} (${marks})`;
   let count = 0;

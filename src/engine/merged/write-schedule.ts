@@ -2,12 +2,18 @@
 
 import type { Database } from '../../platform/ports/database.js';
 import { RecentWrites } from './recent-writes.js';
+import type { MergedWrite } from './write.js';
 
 /** A validated write. */
 type Write = (stamp: string) => void;
 
 export interface WriteSchedule {
   add(write: Write): void;
+}
+
+/** A schedule that also gets each write as data. */
+export interface ObservingSchedule {
+  add(run: Write, write: MergedWrite): void;
 }
 
 /** Enough for the writes that share one update's stamp. */
@@ -17,7 +23,7 @@ const NUMBER_DIGITS = 5;
 export const numbered = (stamp: string, number: number): string =>
   `${stamp} ${number.toString(36).padStart(NUMBER_DIGITS, '0')}`;
 
-/** Runs each write at once, for a causal `apply` or for `seed`, whose stamp is empty. */
+/** Runs each write at once, for a causal `apply`. */
 export class ImmediateWrites implements WriteSchedule {
   readonly #stamp: string;
   #count = 0;
@@ -27,7 +33,7 @@ export class ImmediateWrites implements WriteSchedule {
   }
 
   add(write: Write): void {
-    write(this.#stamp === '' ? '' : numbered(this.#stamp, this.#count++));
+    write(numbered(this.#stamp, this.#count++));
   }
 }
 

@@ -8,6 +8,7 @@ import { failureText } from '../../base/text/failure-text.js';
 import { noteUndoneRefusals } from '../calls/refused-writes.js';
 import { RECENT_WRITES_SCHEMA } from '../merged/recent-writes.js';
 import { describeOrphans } from '../merged/references/orphans.js';
+import { SeedWrites } from '../merged/seed-writes.js';
 import { forgetWrites } from '../merged/sweep.js';
 import { ForcedWrites, ImmediateWrites } from '../merged/write-schedule.js';
 import { known } from '../contract/operations.js';
@@ -20,6 +21,7 @@ import { applyContextOf } from '../contract/apply-context.js';
 import { explainingMoves } from '../releases/moved-to-sql.js';
 import { tableNamesIn } from '../sql/schema.js';
 import { withRecords } from '../csv/records.js';
+import { ReadPosition } from './read-position.js';
 import type { Service } from './service.js';
 import type { CheckedDefinition } from './checked-definition.js';
 
@@ -139,9 +141,12 @@ export function tableMethods(
 
     seed(db, source, progress) {
       db.begin();
+      const position = new ReadPosition(source);
+      const writes = new SeedWrites(db, position.current);
       const fill = (guarded: Database): unknown =>
-        definition.seed?.(guarded, withRecords(source), progress);
-      const returned = guard.lend(db, 'seed', 'seed', fill, new ImmediateWrites(''));
+        definition.seed?.(guarded, withRecords(source, position.methods), progress);
+      const returned = guard.lend(db, 'seed', 'seed', fill, writes);
+      for (const warning of writes.warnings(merged)) db.onMistake?.(warning);
       for (const reference of recording?.references ?? []) {
         const orphans = describeOrphans(db, reference);
         if (orphans !== null)

@@ -2,6 +2,7 @@
 
 import { type ByteSource, wholeOf } from '../../base/byte-source.js';
 import type { Edition } from '../../platform/ports/database.js';
+import { fileOn, type PageFile } from './pages/page-file.js';
 import { ReplaceableModule } from './replaceable-module.js';
 import type { SqlConnection } from './sql-connection.js';
 import { connectionTo } from './sql-js.js';
@@ -37,24 +38,31 @@ export async function loadSqlJs({
   edition = 1,
   isInterruptible = false,
 }: SqlEngineOptions = {}): Promise<SqlEngine> {
+  if (!isInterruptible) return plainEngine(await sharedModule(edition));
   const load = (): Promise<SqlJsModule> => loadSqlJsModule(edition);
-  if (isInterruptible) return interruptibleEngine(new ReplaceableModule(await load(), load));
-  const loading = shared.get(edition) ?? load();
-  shared.set(edition, loading);
-  const sqlJs = await loading;
-  return plainEngine(sqlJs);
+  return interruptibleEngine(new ReplaceableModule(await load(), load));
 }
 
-const plainEngine = (sqlJs: SqlJsModule, image?: ByteSource): SqlEngine => ({
-  open: (bytes) => connectionOf(sqlJs, bytes, image),
-  on: (other) => plainEngine(sqlJs, other),
+/** Returns an engine whose connection reads and writes `pages`, which must not be empty. */
+export const loadSqlJsOn = async (pages: PageFile, edition: Edition): Promise<SqlEngine> =>
+  plainEngine(await sharedModule(edition), () => pages);
+
+function sharedModule(edition: Edition): Promise<SqlJsModule> {
+  const loading = shared.get(edition) ?? loadSqlJsModule(edition);
+  shared.set(edition, loading);
+  return loading;
+}
+
+const plainEngine = (sqlJs: SqlJsModule, pagesOf?: () => PageFile): SqlEngine => ({
+  open: (bytes) => connectionOf(sqlJs, bytes, pagesOf?.()),
+  on: (image) => plainEngine(sqlJs, () => fileOn(image)),
 });
 
 function interruptibleEngine(module: ReplaceableModule<SqlJsModule>): SqlEngine {
   const open = (bytes: Uint8Array | null): SqlConnection => connectionOf(module.current, bytes);
   return {
     open,
-    on: (image) => plainEngine(module.current, image),
+    on: (image) => plainEngine(module.current, () => fileOn(image)),
     spare: {
       load: () => module.loadSpare(),
       takeOver(connection) {
@@ -69,8 +77,8 @@ function interruptibleEngine(module: ReplaceableModule<SqlJsModule>): SqlEngine 
 function connectionOf(
   sqlJs: SqlJsModule,
   bytes: Uint8Array | null,
-  image?: ByteSource,
+  pages?: PageFile,
 ): SqlConnection {
-  const { database, file } = openWithFile(sqlJs, bytes, image);
+  const { database, file } = openWithFile(sqlJs, bytes, pages);
   return { file, ...connectionTo(sqlJs, database) };
 }

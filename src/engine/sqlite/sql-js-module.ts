@@ -6,9 +6,8 @@ import { dirname } from 'node:path';
 import { compileFunction } from 'node:vm';
 import type { Database } from 'sql.js';
 import { assert } from '../../base/assert.js';
-import type { ByteSource } from '../../base/byte-source.js';
 import type { Edition } from '../../platform/ports/database.js';
-import { fileOn } from './pages/page-file.js';
+import type { PageFile } from './pages/page-file.js';
 import type { EditableFile } from './space/file-shrinker.js';
 import { type SqlJs, type SqlJsInit, startSqlJs } from './sql-js.js';
 import { wasm } from './webassembly.js';
@@ -66,11 +65,11 @@ export async function loadSqlJsModule(edition: Edition): Promise<SqlJsModule> {
   return startSqlJs(compiled.newInit(), compiled.module, edition);
 }
 
-/** Opens the database in `bytes` or in `image`, and returns its file, which does not call the WebAssembly module. */
+/** Opens the database in `bytes` or in `pages`, and returns its file, which does not call the WebAssembly module. */
 export function openWithFile(
   sqlJs: SqlJsModule,
   bytes: Uint8Array | null,
-  image?: ByteSource,
+  pages?: PageFile,
 ): { readonly database: Database; readonly file: EditableFile } {
   const files: MemoryFile[] = [];
   sqlJs.onFile = (created) => void files.push(created);
@@ -78,15 +77,14 @@ export function openWithFile(
   sqlJs.onFile = undefined;
   const [file] = files;
   assert(file?.Ya instanceof Uint8Array, OTHER_VERSION);
-  if (image === undefined) return { database, file: editable(file) };
-  const content = contentOn(image);
-  Object.assign(file, { Ya: content, Za: image.length });
+  if (pages === undefined) return { database, file: editable(file) };
+  const content = contentOn(pages);
+  Object.assign(file, { Ya: content, Za: pages.size });
   return { database, file: Object.assign(editable(file), { subarray: content.subarray }) };
 }
 
-/** Stands in for the array of a file. It reads `image` on demand, and keeps writes in memory. */
-function contentOn(image: ByteSource) {
-  const pages = fileOn(image);
+/** Stands in for the array of a file. */
+function contentOn(pages: PageFile) {
   return {
     length: Number.POSITIVE_INFINITY,
     set: (bytes: Uint8Array, at: number): void => pages.write(at, bytes),

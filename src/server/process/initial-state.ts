@@ -9,16 +9,10 @@ import { fileURLToPath } from 'node:url';
 import { wholeOf } from '../../base/byte-source.js';
 import { digestOf } from '../../base/digest.js';
 import { FatalError, HearsayError, thrownText } from '../../base/errors.js';
-import { failureText } from '../../base/text/failure-text.js';
 import { orElse } from '../../base/or-else.js';
-import type { StateDatabase } from '../../platform/ports/database.js';
 import type { Source } from '../../platform/ports/source.js';
 import type { Service } from '../../engine/service/define.js';
-import { fillTables } from '../../engine/service/fill-tables.js';
-import { StatementWarnings } from '../../engine/execution/statement-warnings.js';
-import { plainTablesIn } from '../../engine/recorded/plain-tables.js';
 import { filesOfFolder, findImportFiles } from '../storage/import/find.js';
-import { RowTracer } from '../storage/import/row-tracer.js';
 import { importSourceOf, sourceOf } from '../storage/import/source.js';
 import { ImportSummary } from '../storage/import/summary.js';
 import type { Import } from '../shared/initial-hash.js';
@@ -29,8 +23,8 @@ import {
   readInitialState,
   writeInitialState,
 } from '../storage/initial-state.js';
-import { openSqlDatabase } from '../../engine/sqlite/sql-database.js';
 import { PACKAGE_ROOT } from '../../platform/package-root.js';
+import { inDatabase, initialHashOf, Seeding } from './seeding.js';
 
 /** The folders of initial data that come with the program, by the service's name. */
 const SHIPPED_DATA = new URL('db/', PACKAGE_ROOT);
@@ -39,9 +33,6 @@ const SHIPPED_DATA = new URL('db/', PACKAGE_ROOT);
 const SHIPPED_STATES = new URL('dist/src/shipped/', PACKAGE_ROOT);
 
 const SHIPPED_LABEL = 'the shipped data';
-
-/** The share of an import's time that goes to reading the files. The rest is hashing. */
-const SEED_SHARE = 0.8;
 
 export interface InitialStateWanted {
   readonly service: Service;
@@ -98,11 +89,25 @@ interface SeedFailure {
 }
 
 async function findOrBuild(wanted: InitialStateWanted): Promise<InitialState | SeedFailure> {
+  const seeding = new Seeding(wanted.service, wanted.data);
+  try {
+    return await keptOrBuilt(wanted, seeding);
+  } finally {
+    seeding.release();
+  }
+}
+
+async function keptOrBuilt(
+  wanted: InitialStateWanted,
+  seeding: Seeding,
+): Promise<InitialState | SeedFailure> {
   const { service, data, importFrom } = wanted;
   const kept = data === null ? null : await readKept(service, data);
   if (kept !== null && importFrom === null) return kept;
   const begun =
-    importFrom === null ? await shippedState(wanted) : await imported(wanted, importFrom, kept);
+    importFrom === null
+      ? await shippedState(wanted, seeding)
+      : await imported(wanted, seeding, importFrom, kept);
   if (begun === kept) return kept;
   if ('failure' in begun) {
     // These are not the files that `kept` was built from.
@@ -112,11 +117,7 @@ async function findOrBuild(wanted: InitialStateWanted): Promise<InitialState | S
   if (kept !== null && (await isOfEarlierVersion(service, kept, begun))) {
     wanted.onNotice?.(`${data} keeps the state that an earlier version built from this import`);
     const { readings } = begun;
-    const known = readings === undefined ? kept : { ...kept, readings };
-    if (data === null) return known;
-    await writeInitialState(data, known);
-    // `known` may still read from the file that was just replaced.
-    return (await readInitialState(data)) ?? known;
+    return stored(data, readings === undefined ? kept : { ...kept, readings });
   }
   if (kept !== null && kept.stateHash !== begun.stateHash) {
     throw new HearsayError(
@@ -126,8 +127,14 @@ async function findOrBuild(wanted: InitialStateWanted): Promise<InitialState | S
     );
   }
   // Write even an unchanged state, so that the next start recognizes these files.
-  if (data !== null) await writeInitialState(data, begun);
-  return begun;
+  return stored(data, begun);
+}
+
+/** Returns the stored copy, because `state` may read from a temporary file, or from the file that it replaces. */
+async function stored(data: string | null, state: InitialState): Promise<InitialState> {
+  if (data === null) return state;
+  await writeInitialState(data, state);
+  return (await readInitialState(data)) ?? state;
 }
 
 /**
@@ -146,19 +153,6 @@ async function isOfEarlierVersion(
   if (kept.readings !== undefined || kept.restored !== undefined) return false;
   const [before, now] = [await rowCounts(kept), await rowCounts(begun)];
   return before.join() === now.join();
-}
-
-/** Opens a database in memory while `use` runs. */
-async function inDatabase<Result>(
-  edition: Service['edition'],
-  use: (database: StateDatabase) => Result | Promise<Result>,
-): Promise<Result> {
-  const database = await openSqlDatabase({ edition });
-  try {
-    return await use(database);
-  } finally {
-    database.close();
-  }
 }
 
 const rowCounts = (state: InitialState): Promise<readonly string[]> =>
@@ -192,12 +186,6 @@ async function readKept(service: Service, data: string): Promise<InitialState | 
   }
 }
 
-/** Listed members create their data separately, and must agree on the plain tables too (rule N17). */
-function initialHashOf(service: Service, database: StateDatabase): string {
-  const [hash, plain] = [service.stateHash(database), plainTablesIn(database)];
-  return plain.length === 0 ? hash : digestOf([hash, ...plain].join());
-}
-
 /** The hash that a stored state has under the current version of the service. */
 const hashNow = (service: Service, state: InitialState): Promise<string> =>
   inDatabase(service.edition, (database) => {
@@ -209,12 +197,13 @@ const hashNow = (service: Service, state: InitialState): Promise<string> =>
 /** Imports a state. Returns `kept` if that was built from the same files. */
 async function imported(
   { service, onProgress, onNotice }: InitialStateWanted,
+  seeding: Seeding,
   from: string,
   kept: InitialState | null,
 ): Promise<InitialState | SeedFailure> {
   const made = hasInitialState(from) ? await readKept(service, from) : null;
   if (made !== null) return made.stateHash === kept?.stateHash ? kept : made;
-  if (!(await asksForFiles(service))) {
+  if (!(await seeding.asksForFiles())) {
     const message = `service ${service.name} begins empty: there is nothing to import`;
     throw new HearsayError('INVALID', message);
   }
@@ -228,76 +217,21 @@ async function imported(
     service.edition,
     (sentence) => notices.add(sentence),
     summary,
+    () => seeding.newSpool(),
   );
   let built: InitialState;
   try {
-    built = await build(service, source, onProgress, source.notice);
+    built = await seeding.build(source, onProgress, source.notice);
   } catch (error) {
     // A wrong guess about a file may be the cause.
     for (const sentence of notices) onNotice?.(sentence);
     const failure =
-      error instanceof FatalError ? await withFailedRow(error, service, source, files) : error;
+      error instanceof FatalError ? await seeding.withFailedRow(error, source, files) : error;
     return { failure, filesHash: orElse(() => filesHashOf(files.readings()), null) };
   }
   onProgress(1);
   for (const sentence of [...summary.sentences(), ...notices]) onNotice?.(sentence);
   return { ...built, readings: files.readings() };
-}
-
-/** Runs a failed `seed` again, and adds the row that it was reading to its error. */
-const withFailedRow = (
-  failure: FatalError,
-  service: Service,
-  source: Required<Source>,
-  files: FoundFiles,
-): Promise<FatalError> =>
-  inDatabase(service.edition, async (database) => {
-    const tracer = new RowTracer(
-      source,
-      (file) => files.folderOf(file),
-      () => Number(database.get('SELECT total_changes() AS n')?.['n']),
-    );
-    const again = await fillTables(service, database, tracer.source, () => {}).catch(
-      (thrown: unknown) => thrown,
-    );
-    const { cause } = failure;
-    const isSame = again instanceof FatalError && failureText(again.cause) === failureText(cause);
-    return isSame ? new FatalError(tracer.located(failure.message), { cause }) : failure;
-  });
-
-const build = (
-  service: Service,
-  source: Source,
-  onProgress: (done: number) => void,
-  onNotice: (sentence: string) => void = () => {},
-): Promise<InitialState> =>
-  inDatabase(service.edition, async (database) => {
-    new StatementWarnings((warning) => onNotice(warning)).observeMistakes(database);
-    await fillTables(service, database, source, (done) => onProgress(done * SEED_SHARE));
-    return {
-      service: service.name,
-      schemaHash: service.schemaHash,
-      stateHash: initialHashOf(service, database),
-      database: database.export(),
-    };
-  });
-
-/** False for a service that begins empty, whatever lies in the folder of an import. */
-async function asksForFiles(service: Service): Promise<boolean> {
-  let isAsked = false;
-  const ask = (): never => {
-    isAsked = true;
-    throw new HearsayError('INVALID', 'there are no files yet');
-  };
-  const source = { label: 'no files', has: ask, rows: ask, plainRows: ask, sqliteRows: ask };
-  try {
-    await inDatabase(service.edition, (database) =>
-      fillTables(service, database, source, () => {}),
-    );
-  } catch (error) {
-    if (!isAsked) throw error;
-  }
-  return isAsked;
 }
 
 /**
@@ -307,20 +241,22 @@ async function asksForFiles(service: Service): Promise<boolean> {
 export async function keepShippedState(service: Service): Promise<void> {
   const files = shippedFiles(service.name);
   if (files === null) return;
-  const built = await build(service, sourceOf(files), () => {});
+  const built = await new Seeding(service, null).build(sourceOf(files));
   await writeInitialState(shippedStateFolder(service), { ...built, readings: files.readings() });
 }
 
 /** Returns the prebuilt state, unless the shipped files have changed since. */
-async function shippedState({ service, onNotice }: InitialStateWanted): Promise<InitialState> {
+async function shippedState(
+  { service, onNotice }: InitialStateWanted,
+  seeding: Seeding,
+): Promise<InitialState> {
   const files = shippedFiles(service.name);
   const kept = files === null ? null : await readInitialState(shippedStateFolder(service));
   if (kept?.schemaHash === service.schemaHash && files?.answersLike(kept.readings ?? [])) {
     const { readings: _, ...state } = kept;
     return state;
   }
-  return build(
-    service,
+  return seeding.build(
     files === null ? nothing(service.name) : sourceOf(files),
     () => {},
     onNotice,

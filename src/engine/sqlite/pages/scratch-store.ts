@@ -10,7 +10,7 @@ import type { ByteSource } from '../../../base/byte-source.js';
 import { FatalError } from '../../../base/errors.js';
 import { readAt, writeAt } from '../../../platform/files/file-bytes.js';
 import { reasonOf } from '../../../platform/files/remedies.js';
-import { PAGE_BYTES, type PageChanges, type PageStore, pagesIn } from './page-file.js';
+import { type Frozen, PAGE_BYTES, type PageChanges, type PageStore, pagesIn } from './page-file.js';
 
 export class ScratchStore implements PageStore {
   readonly #image: ByteSource;
@@ -41,7 +41,11 @@ export class ScratchStore implements PageStore {
     );
   }
 
-  async save({ pages, pageCount }: PageChanges): Promise<void> {
+  async save(changes: PageChanges): Promise<void> {
+    this.write(changes);
+  }
+
+  write({ pages, pageCount }: Frozen): void {
     this.#attempt('write', () => {
       for (const [number, page] of pages) {
         writeAt(this.#open(), number * PAGE_BYTES, page);

@@ -1,6 +1,7 @@
 /** Presents an import's files as a Source of initial data. */
 
 import { isUtf8 } from 'node:buffer';
+import type { Spool } from '../../../base/byte-source.js';
 import { loadSqlJs } from '../../../engine/sqlite/sql-engine.js';
 import type { Edition } from '../../../platform/ports/database.js';
 import type { Source, SourceRow } from '../../../platform/ports/source.js';
@@ -27,6 +28,7 @@ export async function importSourceOf(
   edition: Edition,
   notice: (sentence: string) => void,
   summary: ImportSummary,
+  newSpool: () => Spool,
 ): Promise<Required<Source>> {
   const engine = await loadSqlJs({ edition });
   const text = sourceOf(files, notice);
@@ -38,7 +40,7 @@ export async function importSourceOf(
     plainRows: (file, separator) => summary.counted(file, text.plainRows(file, separator)),
     sqliteRows(file, table) {
       const onTables = (tables: readonly string[]): void => summary.noteTables(file, tables);
-      const rows = sqliteRows(engine, files, file, table, { notice, onTables });
+      const rows = sqliteRows(engine, files, file, table, { notice, onTables, newSpool });
       return summary.counted(tableIn(file, table), rows);
     },
   };

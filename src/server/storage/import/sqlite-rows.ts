@@ -1,7 +1,9 @@
 /** Reads a table of an SQLite file, such as an export. */
 
-import { HearsayError } from '../../../base/errors.js';
+import { concatenated, MemorySpool, rangeOf, type Spool } from '../../../base/byte-source.js';
+import { FatalError, HearsayError } from '../../../base/errors.js';
 import { quoted } from '../../../engine/sql/schema.js';
+import { PAGE_BYTES } from '../../../engine/sqlite/pages/page-file.js';
 import { SqlDatabase } from '../../../engine/sqlite/sql-database.js';
 import type { SqlEngine } from '../../../engine/sqlite/sql-engine.js';
 import { sqliteMessage } from '../../../engine/sqlite/sql-failures.js';
@@ -14,52 +16,79 @@ const JOURNAL_MODE = [18, 20] as const;
 
 const TABLES = "SELECT name, type FROM sqlite_schema WHERE type IN ('table', 'view')";
 
-interface SqliteReports {
+interface SqliteOptions {
   readonly notice: (sentence: string) => void;
   /** Receives the names of the file's own tables. */
   readonly onTables: (tables: readonly string[]) => void;
+  /** Holds the unpacked file while it is read. @default memory */
+  readonly newSpool?: () => Spool;
 }
 
+const aboutFile = (files: FoundFiles, file: string, what: string): string =>
+  `${file} in ${files.folderOf(file)} ${what}`;
+
 /** Throws HearsayError INVALID if the file is missing, damaged or in use, or lacks the table. */
-export function* sqliteRows(
+export function sqliteRows(
   engine: SqlEngine,
   files: FoundFiles,
   file: string,
   table: string,
-  { notice, onTables }: SqliteReports,
+  { notice, onTables, newSpool }: SqliteOptions,
 ): Generator<SqlRow, void, undefined> {
-  const about = (what: string): string => `${file} in ${files.folderOf(file)} ${what}`;
-  const wrong = (what: string) => new HearsayError('INVALID', about(what));
-  const bytes = Buffer.concat([...files.chunks(file)]);
-  if (bytes.toString('latin1', 0, SQLITE_MAGIC.length) !== SQLITE_MAGIC)
-    throw wrong(
-      'is not an SQLite file: read CSV with source.rows, and convert a backup with "hearsay export --backup"',
-    );
-  const journal = SQLITE_JOURNALS.map((ending) => file + ending).find((name) =>
-    hasChanges(files, name),
-  );
-  if (journal !== undefined)
-    throw wrong(`is incomplete without ${journal}: import a copy from sqlite3's ".backup" command`);
-  let database: SqlDatabase | undefined;
-  try {
-    database = new SqlDatabase(engine, 2, bytes.fill(1, ...JOURNAL_MODE));
+  const about = (what: string): string => aboutFile(files, file, what);
+  const read = (database: SqlDatabase): Iterable<SqlRow> => {
     const schema = database.all<{ name: string; type: string }>(TABLES);
     const tables = schema.map(({ name }) => name);
     if (!tables.some((name) => name.toLowerCase() === table.toLowerCase()))
-      throw wrong(`has no table ${table}; it holds ${listed(tables)}`);
+      throw new HearsayError('INVALID', about(`has no table ${table}; it holds ${listed(tables)}`));
     onTables(
       schema.flatMap(({ name, type }) =>
         type === 'view' || name.startsWith('sqlite_') ? [] : name,
       ),
     );
-    yield* rowsOf(database, table, (what) => notice(about(what)));
+    return rowsOf(database, table, (what) => notice(about(what)));
+  };
+  return fromSqliteFile(engine, files, file, read, newSpool);
+}
+
+/** Keeps the file open while it yields what `read` yields. Throws HearsayError INVALID if the file is missing, damaged or in use. */
+export function* fromSqliteFile<Item>(
+  engine: SqlEngine,
+  files: FoundFiles,
+  file: string,
+  read: (database: SqlDatabase) => Iterable<Item>,
+  newSpool: () => Spool = () => new MemorySpool(),
+): Generator<Item, void, undefined> {
+  const wrong = (what: string) => new HearsayError('INVALID', aboutFile(files, file, what));
+  const spool = newSpool();
+  let database: SqlDatabase | undefined;
+  try {
+    for (const chunk of files.chunks(file)) spool.append(chunk);
+    const header = Buffer.from(spool.subarray(0, JOURNAL_MODE[1]));
+    if (header.toString('latin1', 0, SQLITE_MAGIC.length) !== SQLITE_MAGIC)
+      throw wrong(
+        'is not an SQLite file: read CSV with source.rows, and convert a backup with "hearsay export --backup"',
+      );
+    const journal = SQLITE_JOURNALS.map((ending) => file + ending).find((name) =>
+      hasChanges(files, name),
+    );
+    if (journal !== undefined)
+      throw wrong(
+        `is incomplete without ${journal}: import a copy from sqlite3's ".backup" command`,
+      );
+    // The engine reads whole pages of its own size, and the file's pages may be smaller.
+    const padding = new Uint8Array(-spool.length & (PAGE_BYTES - 1));
+    const parts = [header.fill(1, ...JOURNAL_MODE), rangeOf(spool, header.length), padding];
+    database = new SqlDatabase(engine.on(concatenated(parts)), 2);
+    yield* read(database);
   } catch (cause) {
-    if (cause instanceof HearsayError) throw cause;
+    if (cause instanceof HearsayError || cause instanceof FatalError) throw cause;
     throw wrong(
       `cannot be read (${sqliteMessage(cause)}): check it with sqlite3, or export it again`,
     );
   } finally {
     database?.close();
+    spool.close();
   }
 }
 

@@ -1,0 +1,106 @@
+/** Runs the writes of a `seed`, and notes those that lose data. A seed may mean them, so they lead only to warnings. */
+
+import type { Database } from '../../platform/ports/database.js';
+import type { MergedTable } from './table.js';
+import type { MergedTables } from './tables.js';
+import { describeDuplicates, isDuplicate, mayDuplicate } from './unique.js';
+import type { MergedWrite } from './write.js';
+import type { ObservingSchedule } from './write-schedule.js';
+
+/** The writes that a warning names. It counts the others. */
+const EXAMPLES = 5;
+
+const LOSSES = {
+  put: 'replaced an earlier row with the same key',
+  ensure: 'been left out, because an earlier row has the same key and other values',
+  edit: 'been left out, because the row was missing',
+} as const;
+
+const REMEDIES = {
+  put: 'give each row its own key, or use db.ensure if equal rows may repeat',
+  ensure: 'give each row its own key',
+  edit: 'put each row before you patch it or add to it',
+} as const;
+
+type Loss = keyof typeof LOSSES;
+
+interface Example {
+  readonly key: MergedWrite['key'];
+  readonly position: string | undefined;
+}
+
+interface Tally {
+  count: number;
+  readonly examples: Example[];
+}
+
+export class SeedWrites implements ObservingSchedule {
+  readonly #db: Database;
+  readonly #position: () => string | undefined;
+  /** By table, and then by a kind of loss or a `unique` list. */
+  readonly #tallies = new Map<MergedTable, Map<Loss | readonly string[], Tally>>();
+
+  /** `position` names the row of a file that the seed is reading. */
+  constructor(db: Database, position: () => string | undefined) {
+    this.#db = db;
+    this.#position = position;
+  }
+
+  /** Initial data have the empty stamp, so every update wins over them. */
+  add(run: (stamp: string) => void, write: MergedWrite): void {
+    const loss = this.#lossBy(write);
+    if (loss !== null) this.#note(write, loss);
+    run('');
+    if (!mayDuplicate(write)) return;
+    for (const columns of write.table.unique)
+      if (isDuplicate(this.#db, write.table, columns, write.key)) this.#note(write, columns);
+  }
+
+  /** The duplicates are counted in the tables, because SQL writes too, and a later write may have removed one. */
+  *warnings(tables: MergedTables): Generator<string> {
+    for (const table of tables.values()) {
+      const tallies = this.#tallies.get(table);
+      for (const loss of Object.keys(LOSSES) as Loss[]) {
+        const { count = 0, examples = [] } = tallies?.get(loss) ?? {};
+        if (count === 0) continue;
+        const writes = count === 1 ? '1 write' : `${count.toLocaleString('en-US')} writes`;
+        const rest = count > examples.length ? ', and more' : '';
+        yield `in seed, ${writes} to ${table.name} ${count === 1 ? 'has' : 'have'} ${LOSSES[loss]}: ${listOf(table, examples)}${rest}; ${REMEDIES[loss]}`;
+      }
+      for (const columns of table.unique) {
+        const duplicates = describeDuplicates(this.#db, { table: table.name, columns });
+        if (duplicates === null) continue;
+        const examples = (tallies?.get(columns)?.examples ?? []).filter(({ key }) =>
+          isDuplicate(this.#db, table, columns, key),
+        );
+        const rows = examples.length === 0 ? '' : `: ${listOf(table, examples)}`;
+        yield `after seed, ${duplicates}${rows}; correct the data, or change those rows by an update`;
+      }
+    }
+  }
+
+  #lossBy(write: MergedWrite): Loss | null {
+    if (write.method === 'remove' || write.method === 'removeAll') return null;
+    const { table, key, method } = write;
+    const exists = table.has(this.#db, key);
+    if (!('values' in write)) return exists || write.ifMissing === 'skip' ? null : 'edit';
+    if (!exists) return null;
+    if (method === 'put') return 'put';
+    return table.hasValues(this.#db, key, write.values) ? null : 'ensure';
+  }
+
+  #note({ table, key }: MergedWrite, topic: Loss | readonly string[]): void {
+    const tallies = this.#tallies.get(table) ?? new Map<Loss | readonly string[], Tally>();
+    const tally = tallies.get(topic) ?? { count: 0, examples: [] };
+    this.#tallies.set(table, tallies.set(topic, tally));
+    if (tally.count++ < EXAMPLES) tally.examples.push({ key, position: this.#position() });
+  }
+}
+
+const listOf = (table: MergedTable, examples: readonly Example[]): string =>
+  examples
+    .map(({ key, position }) => {
+      const fields = JSON.stringify(table.fieldsOf(key));
+      return position === undefined ? fields : `${fields} (${position})`;
+    })
+    .join(', ');

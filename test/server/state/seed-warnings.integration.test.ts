@@ -1,0 +1,125 @@
+/** A seed's writes that lose data, and a seed that outgrows memory. */
+
+import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect } from 'chai';
+import { z } from 'zod';
+import { wholeOf } from '../../../src/base/byte-source.js';
+import { defineService } from '../../../src/engine/service/define.js';
+import { openSqlDatabase } from '../../../src/engine/sqlite/sql-database.js';
+import { prepareInitialState } from '../../../src/server/process/initial-state.js';
+
+const [id, mail] = [z.string(), z.string().toLowerCase()];
+const tables = {
+  people: {
+    ordering: 'forced',
+    key: { id },
+    columns: { mail },
+    counters: ['visits'],
+    unique: [['mail']],
+  },
+} as const;
+type Seed = NonNullable<Parameters<typeof defineService>[0]['seed']>;
+
+describe('a seed', () => {
+  let folder: string;
+  beforeEach(() => {
+    folder = mkdtempSync(join(tmpdir(), 'hearsay-seed-'));
+  });
+  afterEach(() => rmSync(folder, { recursive: true }));
+
+  async function run(csv: string, seed: Seed, data: string | null = null) {
+    writeFileSync(join(folder, 'people.csv'), `id,mail\n${csv}`);
+    const service = defineService({
+      name: 'club',
+      edition: 3,
+      tables,
+      seed,
+      queries: {},
+      updates: {},
+    });
+    const notices: string[] = [];
+    const state = await prepareInitialState({
+      ...{ service, data, importFrom: folder, onProgress() {} },
+      onNotice: (notice) => notices.push(notice),
+    });
+    return { state, warnings: notices.filter((notice) => /^(?:in|after) seed/.test(notice)) };
+  }
+  const warningsOf = async (csv: string, seed: Seed) => (await run(csv, seed)).warnings;
+  const rowsIn = (source: Parameters<Seed>[1]) =>
+    source.records('people.csv', z.object({ id, mail }));
+  const putting: Seed = (db, source) => {
+    for (const row of rowsIn(source)) db.put('people', row);
+  };
+
+  it('names the lines whose put replaces a row', async () => {
+    expect(await warningsOf('1,a\n2,b\n1,c\n1,d', putting)).to.deep.equal([
+      'in seed, 2 writes to people have replaced an earlier row with the same key: {"id":"1"} (line 4 of people.csv), ' +
+        '{"id":"1"} (line 5 of people.csv); give each row its own key, or use db.ensure if equal rows may repeat',
+    ]);
+    const [many] = await warningsOf('7,a\n'.repeat(2000), putting);
+    expect(many).to.match(/^in seed, 1,999 writes .*\(line 7 of people.csv\), and more;/);
+  });
+
+  it('names no line if it has read all rows before it writes', async () => {
+    const [warning] = await warningsOf('1,a\n1,b\n2,c', (db, source) => {
+      for (const row of Array.from(rowsIn(source))) db.put('people', row);
+    });
+    expect(warning).to.include('the same key: {"id":"1"}; give');
+  });
+
+  it('reports an ensure only if its values are lost, and an edit of a missing row', async () => {
+    const warnings = await warningsOf('1,a\n1,a\n1,b', (db, source) => {
+      for (const row of rowsIn(source)) db.ensure('people', row);
+      db.add('people', { id: '1' }, { visits: 1 });
+      db.add('people', { id: '8' }, { visits: 1 }, { ifMissing: 'skip' });
+      db.add('people', { id: '9' }, { visits: 1 });
+    });
+    expect(warnings).to.have.length(2);
+    expect(warnings[0]).to.match(/1 write .* other values: {"id":"1"} \(line 4 of people.csv\);/);
+    expect(warnings[1]).to.match(/1 write .* the row was missing: {"id":"9"};/);
+  });
+
+  it('reports the duplicates of a unique column that remain, also those of its SQL', async () => {
+    expect((await warningsOf('1,ann\n2,bob\n3,Ann', putting)).join()).to.include(
+      'share {"mail":"ann"}, although mail is unique: {"id":"3"} (line 4 of people.csv);',
+    );
+    const thenRunning =
+      (sql: string): Seed =>
+      (db, ...rest) => {
+        putting(db, ...rest);
+        db.run(sql);
+      };
+    expect(await warningsOf('1,a\n2,a', thenRunning('UPDATE people SET mail = id'))).to.deep.equal(
+      [],
+    );
+    expect(
+      (await warningsOf('1,a\n2,b', thenRunning("UPDATE people SET mail = 'x'"))).join(),
+    ).to.include('share {"mail":"x"}');
+  });
+
+  it('builds a state beyond its caches in a temporary file, which leaves nothing behind', async () => {
+    const large: Seed = (db, ...rest) => {
+      putting(db, ...rest);
+      db.run(`WITH RECURSIVE n(i) AS (SELECT 2 UNION ALL SELECT i + 1 FROM n WHERE i < 600)
+        INSERT INTO people (id, mail) SELECT i * 7919 % 10007, printf('%d%.60000c', i, 'x') FROM n`);
+      db.run("UPDATE people SET mail = 'z' || mail WHERE id LIKE '%3'");
+    };
+    const inMemory = (await run('1,a', large)).state;
+    const { state } = await run('1,a', large, join(folder, 'new/data'));
+    expect(state.database.length).to.be.above(64 * 1024 * 1024);
+    expect(state.stateHash).to.equal(inMemory.stateHash);
+    const database = await openSqlDatabase({ edition: 3 });
+    database.load(wholeOf(state.database));
+    expect(database.all('PRAGMA integrity_check')).to.deep.equal([{ integrity_check: 'ok' }]);
+    expect(database.get('SELECT count(*) AS n FROM people')).to.deep.equal({ n: 600 });
+    database.close();
+    expect(readdirSync(folder, { recursive: true })).to.have.members([
+      'people.csv',
+      'new',
+      join('new', 'data'),
+      join('new', 'data', 'initial-state'),
+    ]);
+  });
+});
