@@ -7,9 +7,14 @@ import { placeOf, show } from '../../base/text/phrases.js';
 import type { Source, SourceRow } from '../../platform/ports/source.js';
 import { isOptional } from './absent-cells.js';
 import { CsvTable } from './table.js';
-import { type RecordOptions, TypedColumn } from './typed-column.js';
+import { TypedColumn } from './typed-column.js';
 
-export type { RecordOptions };
+export interface RecordOptions {
+  /** The decimal sign, which decides what `1,234` means. @default the sign that the file's other numbers prove */
+  readonly decimal?: '.' | ',';
+  /** Decides what `03/04/2024` means. @default the order that the column's other values prove */
+  readonly dates?: 'day-first' | 'month-first';
+}
 
 /** The source that `seed` gets. */
 export interface SeedSource extends Source {

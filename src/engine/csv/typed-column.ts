@@ -7,14 +7,8 @@ import { hasFallback, isNullable, isOptional } from './absent-cells.js';
 import { type CellType, cellTypesOf, isWhole } from './cell-types.js';
 import type { Meaning, Notation } from './notations.js';
 import { lossIn, mayBeRounded } from './numbers.js';
+import type { RecordOptions } from './records.js';
 import type { CsvTable } from './table.js';
-
-export interface RecordOptions {
-  /** The decimal sign, which decides what `1,234` means. @default the sign that the file's other numbers prove */
-  readonly decimal?: '.' | ',';
-  /** Decides what `03/04/2024` means. @default the order that the column's other values prove */
-  readonly dates?: 'day-first' | 'month-first';
-}
 
 /** How databases, R and spreadsheets write a missing value. In a column of text, these words are values. */
 const NO_VALUE = /^(?:|null|none|nan|n\/?a|\\N)$/i;
