@@ -50,6 +50,12 @@ export const LIMITS = {
   /** An answer of `hearsay sql`. Beyond: `truncated`. */
   sqlRows: 10_000,
   sqlBytes: 512 * 1024,
+  /** The rows in one update of `hearsay import`, unless they form a cycle. Beyond: another update. */
+  importRows: 500,
+  /** The faults that an import names. Beyond: it counts them. */
+  importFaults: 20,
+  /** The unused columns that an import names for one file. Beyond: omitted. */
+  importUnusedColumns: 100,
   /**
    * Names, keywords and operators in its statement. Each can take 200 bytes of SQLite's stack, whose overflow at 512
    * KiB is silent. Beyond: TOO_LARGE.

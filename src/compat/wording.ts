@@ -55,6 +55,10 @@ export const certificateCodeIn = (answer: string): string | undefined =>
 export const lacksSql = ({ code, message }: Failure): boolean =>
   code === 'INVALID' && /^[\w-]+ has no query "!sql"/.test(message);
 
+/** Whether a process has refused an import, because its release or its service's edition has none. */
+export const lacksImport = ({ message }: Failure): boolean =>
+  message.includes('has no update "!import"');
+
 /** Whether a replica of 0.7.0 or earlier has refused the further arguments of a statement. */
 export const lacksSqlOptions = ({ code, message }: Failure): boolean =>
   code === 'INVALID' && message.startsWith('the arguments must be {"sql"');

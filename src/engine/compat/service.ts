@@ -55,6 +55,7 @@ const ADDED_TO_RECORDING = {
   spareMarksIn: () => [],
   editedMigrations: () => [],
   // After 0.7.0.
+  tables: new Map(),
   references: [],
   issuesOf: () => undefined,
 } satisfies Partial<Recording>;

@@ -49,12 +49,12 @@ export type Operations<Definition extends Query | Update> = ReadonlyMap<
 /** Throws InvariantError for a malformed name, ordering or schema, or if a lookup repeats an argument's name. */
 export function operationsOf<Definition extends Query | Update>(
   definitions: Readonly<Record<string, Definition>>,
-  isAlwaysChecked = false,
+  { isAlwaysChecked = false, isBuiltIn = false } = {},
 ): Operations<Definition> {
   const operations = new Map<string, Operation<Definition>>();
   for (const [name, definition] of Object.entries(definitions)) {
     assert(
-      OPERATION_NAME.test(name) && !RESERVED_NAMES.includes(name),
+      isBuiltIn || (OPERATION_NAME.test(name) && !RESERVED_NAMES.includes(name)),
       `an operation's name is a lower-case letter, then up to 31 letters or digits, and none of ${RESERVED_NAMES.join(', ')}; not ${show(name)}`,
     );
     const update = updateOf(definition);
@@ -206,7 +206,7 @@ export function unknownOperation(
     return new HearsayError('INVALID', `${operation} is ${is}, not ${not}`);
   }
   // Suggest names of both kinds, since the user may have the kind wrong too.
-  const names = [...queries.keys(), ...updates.keys()];
+  const names = [...queries.keys(), ...updates.keys()].filter((name) => OPERATION_NAME.test(name));
   const there = names.length === 0 ? 'it has no operations' : alternatives(operation, names);
   return new HearsayError('INVALID', `${service} has no ${kind} ${show(operation)}; ${there}`);
 }

@@ -158,7 +158,7 @@ export class CsvTable {
 }
 
 /** `Movie ID` and `movie_id` name the same column as `movieId`. */
-const keyOf = (name: string): string =>
+export const keyOf = (name: string): string =>
   name
     .normalize('NFKC')
     .toLowerCase()

@@ -2,6 +2,7 @@
 
 import type { Claims } from '../../base/claims.js';
 import { FILE } from '../../base/file-reference.js';
+import { IMPORT } from '../../base/import-update.js';
 import { NOW, type OperationDescription } from '../../base/operation-description.js';
 import { ROWS } from '../../base/rows/rows-query.js';
 import { SQL } from '../../base/sql-query.js';
@@ -76,6 +77,10 @@ export const BUILT_INS: ReadonlyMap<string, Rights & Handler> = new Map(Object.e
 
 export const isBuiltInUpdate = (operation: string): boolean =>
   BUILT_INS.get(operation)?.kind === 'update';
+
+/** Whether only operators and members may send an update. An import is no entry of the table, because the primary records it. */
+export const isOperatorsUpdate = (operation: string): boolean =>
+  isBuiltInUpdate(operation) || operation === IMPORT.name;
 
 /** Returns the names of all operations that the service's permissions cover. */
 export const guardedOperationsOf = ({ operations }: Service): ReadonlySet<string> =>

@@ -54,6 +54,8 @@ export interface ColumnDescription {
 
 /** A column whose values a schema validates. */
 export interface Column extends ColumnDescription {
+  /** @internal */
+  readonly schema: z.ZodType;
   /** Validates a value and returns it as SQLite stores it. Throws InvariantError. */
   parse(value: unknown): SqlValue;
   /** Like `parse`, but also accepts what only a read returns: null for an optional column, and a default that the schema rejects. */
@@ -143,7 +145,7 @@ export function columnOf(table: string, description: ColumnDescription, schema: 
       throw error;
     }
   }
-  return Object.assign({}, description, { parse, parseRead });
+  return Object.assign({}, description, { schema, parse, parseRead });
 }
 
 function stored(type: string, value: unknown): SqlValue {

@@ -1,6 +1,7 @@
 /** Checks a service's definition once, and derives what the service's methods need. */
 
 import { assert, InvariantError } from '../../base/assert.js';
+import { IMPORT } from '../../base/import-update.js';
 import { DeclaredLimits } from '../contract/declared-limits.js';
 import { UserCheck } from '../contract/argument-check.js';
 import type { Query, Schema, Schemas, ServiceInput, Update } from '../contract/contract.js';
@@ -10,7 +11,12 @@ import { RepeatedTransforms } from '../merged/repeated-transforms.js';
 import { scopesOf } from '../merged/scope.js';
 import { expectEditionFor, type MergedTables, mergedTablesOf } from '../merged/tables.js';
 import { show } from '../../base/text/phrases.js';
-import { defaultWarnings, incompleteWarnings, operationsOf } from '../contract/operations.js';
+import {
+  defaultWarnings,
+  incompleteWarnings,
+  type Operations,
+  operationsOf,
+} from '../contract/operations.js';
 import { impossibleSchemaWarnings } from '../contract/impossible-schemas.js';
 import { Permissions } from '../contract/permissions.js';
 import { shareableQueries } from '../contract/sharing.js';
@@ -23,6 +29,7 @@ import { Migrations } from '../releases/migrations.js';
 import { SCHEMA_AS_TEXT, tablesOf } from '../sql/schema.js';
 import { StatementGuard } from '../guard/statement-guard.js';
 import { tieWarner } from '../sql/tied-rows.js';
+import { importUpdateOf } from '../recorded/import-update.js';
 import { recordingOf } from './recording.js';
 import { checkFileColumns, fileColumnsOf } from '../merged/file-columns.js';
 
@@ -55,7 +62,13 @@ function derivedFrom(definition: ServiceInput<Schemas, Schemas>) {
   const [visibleState, byKey] = [visibleStateBy(allRowsOf), visibleStateBy(allRowsByKeyOf)];
   const queries = operationsOf<Query>(definition.queries);
   const permissions = Permissions.of(definition);
-  const updates = operationsOf<Update>(definition.updates, permissions !== null);
+  const mayImport = (definition.edition ?? 1) >= 3 && merged.size > 0;
+  const updates: Operations<Update> = new Map([
+    ...operationsOf<Update>(definition.updates, { isAlwaysChecked: permissions !== null }),
+    ...operationsOf(mayImport ? { [IMPORT.name]: importUpdateOf(merged) } : {}, {
+      isBuiltIn: true,
+    }),
+  ]);
   for (const operation of updates.keys()) {
     assert(!queries.has(operation), `${operation} of ${name} is both a query and an update`);
   }

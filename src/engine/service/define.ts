@@ -5,6 +5,7 @@
 
 import type { z } from 'zod';
 import { assert } from '../../base/assert.js';
+import { IMPORT } from '../../base/import-update.js';
 import { HEARSAY_VERSION } from '../../compat/capabilities.js';
 import type { Refusal } from '../../base/refusal.js';
 import type {
@@ -174,8 +175,8 @@ export function defineService(fields: ServiceFields<Schemas, Schemas>): Service 
       foundingWarning: missingEditionWarning(name, version),
     }),
     operations: Object.freeze(
-      [...queries.values(), ...updates.values()].map(({ description }) =>
-        limits.describe(description),
+      [...queries.values(), ...updates.values()].flatMap(({ description }) =>
+        description.name === IMPORT.name ? [] : limits.describe(description),
       ),
     ),
     settings,

@@ -5,6 +5,7 @@
 
 import { assert } from '../../base/assert.js';
 import { HearsayError, reasonOf } from '../../base/errors.js';
+import { IMPORT } from '../../base/import-update.js';
 import { BUILT_INS } from '../../engine/execution/built-ins.js';
 import type { Visitor } from '../../platform/ports/visitor.js';
 import type { Service } from '../../engine/service/define.js';
@@ -47,7 +48,10 @@ export class RequestCheck {
   constructor(service: Service, administrator: string) {
     this.#service = service;
     this.#administrator = administrator;
-    this.#operations = new Map(service.operations.map((each) => [each.name, each]));
+    const unlisted = service.orderingOf(IMPORT.name) === undefined ? [] : [IMPORT];
+    this.#operations = new Map(
+      [...service.operations, ...unlisted].map((each) => [each.name, each]),
+    );
   }
 
   /**
@@ -63,6 +67,7 @@ export class RequestCheck {
     // `parse` throws an error that suggests similar names.
     if (found?.kind !== wanted) this.#service.parse(wanted, operation, args, user);
     assert(found?.kind === wanted, `${operation} is not among the operations, but was parsed`);
+    if (found === IMPORT) expectOperator(sender, 'an import');
     if (found.administrator && !BUILT_INS.has(operation))
       this.#expectAdministrator(request, sender);
     if (kind === 'client-lookup' && !found.hasLookup) {

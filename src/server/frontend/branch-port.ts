@@ -2,13 +2,13 @@
 
 import { isAtBranch, isOwnBranch } from '../../frontend/branch.js';
 import type { FrontendState } from '../../frontend/state.js';
-import { isBuiltInUpdate } from '../../engine/execution/built-ins.js';
+import { isOperatorsUpdate } from '../../engine/execution/built-ins.js';
 import type { ClientToFrontend } from '../../wire/messages.js';
 
 /** Takes an operator's request, or a client's update or query. */
 export function mayOperate(state: FrontendState, request: ClientToFrontend): boolean {
   if (!isAtBranch(state)) return true;
-  if ('operation' in request) return !isBuiltInUpdate(request.operation);
+  if ('operation' in request) return !isOperatorsUpdate(request.operation);
   switch (request.kind) {
     // Only the launcher of a cluster on one machine answers this request.
     case 'control':

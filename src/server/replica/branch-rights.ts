@@ -3,7 +3,7 @@
 import { frontendName, memberOf, type Name, nameOf, type Origin } from '../../base/ids.js';
 import { ZERO_BALLOT } from '../../timestamp/ballot.js';
 import { VectorTimestamp } from '../../timestamp/vector-timestamp.js';
-import { isBuiltInUpdate } from '../../engine/execution/built-ins.js';
+import { isOperatorsUpdate } from '../../engine/execution/built-ins.js';
 import type { Hello, Message, MessageKind } from '../../wire/messages.js';
 import { ANONYMOUS } from '../shared/ask.js';
 
@@ -46,7 +46,7 @@ const ALLOWED_FROM: Readonly<Record<Hello['role'], ReadonlySet<MessageKind>>> = 
 
 export function isAllowedFromBranch(message: Message, from: Hello['role']): boolean {
   // These requests of operators and members travel as updates.
-  if ('operation' in message && isBuiltInUpdate(message.operation)) return false;
+  if ('operation' in message && isOperatorsUpdate(message.operation)) return false;
   if (message.kind === 'stored-file' && ['offer', 'erase'].includes(message.action)) return false;
   return ALLOWED_FROM[from].has(message.kind);
 }

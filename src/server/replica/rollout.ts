@@ -4,6 +4,7 @@
  */
 
 import { FatalError, HearsayError, reasonOf } from '../../base/errors.js';
+import { IMPORT } from '../../base/import-update.js';
 import { type Name } from '../../base/ids.js';
 import { guardedOperationsOf } from '../../engine/execution/built-ins.js';
 import { listed } from '../../base/text/phrases.js';
@@ -88,6 +89,9 @@ export class Rollout {
     // A forced update waits for its trial, or goes on to the primary.
     if (this.awaitedMigration !== null && body.operation !== MIGRATE && !this.needsTrial(body))
       return this.#migrationObjection;
+    // No signature lists an import, so it must never be logged as a call (rule N21).
+    if (body.operation === IMPORT.name && !this.isForPrimary(body))
+      return this.objectionToTransaction(body);
     const form = formOfBody(body);
     if (form.kind === 'writes') return this.#objectionToWrites(body.args, form.writes);
     if (!peers.areMixed) return undefined;

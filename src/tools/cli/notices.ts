@@ -61,8 +61,9 @@ export async function showingProgress<Result>(
   what: string,
   stderr: Surroundings['stderr'],
   action: (onProgress: (done: number) => void) => Promise<Result>,
+  verb?: string,
 ): Promise<Result> {
-  const show = progressShower(what, stderr);
+  const show = progressShower(what, stderr, verb);
   let last = 1;
   try {
     return await action((done) => {
@@ -78,6 +79,7 @@ export async function showingProgress<Result>(
 export function progressShower(
   what: string,
   stderr: Surroundings['stderr'],
+  verb = 'importing',
 ): (done: number) => void {
   const name = printable(basename(what));
   const step = stderr.isTTY === true ? 1 : LINE_STEP;
@@ -87,11 +89,11 @@ export function progressShower(
     if (percent <= shown) return;
     shown = percent;
     if (stderr.isTTY !== true) {
-      stderr.write(`importing ${name}: ${percent} %\n`);
+      stderr.write(`${verb} ${name}: ${percent} %\n`);
       return;
     }
     const filled = '#'.repeat(Math.round((percent * BAR_WIDTH) / 100)).padEnd(BAR_WIDTH);
     const end = percent === 100 ? '\n' : '';
-    stderr.write(`\rimporting ${name} [${filled}] ${String(percent).padStart(3)} %${end}`);
+    stderr.write(`\r${verb} ${name} [${filled}] ${String(percent).padStart(3)} %${end}`);
   };
 }

@@ -8,7 +8,14 @@ import { HearsayError } from '../../base/errors.js';
 import { printable, printableJson } from '../../base/text/printable.js';
 import type { BackupClient, ClientOptions, MembersChange } from '../../client/api.js';
 import { readPlace } from '../../platform/discovery/place.js';
-import { flag, forbid, group, type Option, type Values } from '../../platform/flags/options.js';
+import {
+  flag,
+  forbid,
+  type Given,
+  group,
+  type Option,
+  type Values,
+} from '../../platform/flags/options.js';
 import { listOf, type ValueType, valueType } from '../../platform/flags/values.js';
 import { pause } from '../../platform/runtime/retry.js';
 import { serviceName } from '../../server/flags.js';
@@ -63,10 +70,25 @@ const CLUSTER_FLAGS = {
 export type ClusterChoice = Values<typeof CLUSTER_FLAGS>;
 
 /** The flags of every command that connects to a running cluster. */
-export const CLUSTER: Option<ClusterChoice> = group(CLUSTER_FLAGS, (choice, given) => {
+export const CLUSTER: Option<ClusterChoice> = group(CLUSTER_FLAGS, (choice, given) =>
+  checkedChoice(choice, given, ['--service', '--data']),
+);
+
+const { service: _service, data: _data, ...REMOTE_FLAGS } = CLUSTER_FLAGS;
+
+/** The same for a command in which `--service` and `--data` have another meaning. */
+export const REMOTE_CLUSTER: Option<ClusterChoice> = group(REMOTE_FLAGS, (choice, given) =>
+  checkedChoice(choice, given, []),
+);
+
+function checkedChoice(
+  choice: ClusterChoice,
+  given: Given,
+  localFlags: readonly string[],
+): ClusterChoice {
   const why = 'use one way to find the front ends';
-  forbid(given, '--frontend', ['--discover', '--service', '--data'], why);
-  forbid(given, '--discover', ['--service', '--data'], why);
+  forbid(given, '--frontend', ['--discover', ...localFlags], why);
+  forbid(given, '--discover', localFlags, why);
   const { frontends, ca } = choice;
   if (frontends === undefined || ca === undefined) return choice;
   // As in the library, a CA turns TLS on for addresses that were typed without a scheme.
@@ -77,7 +99,7 @@ export const CLUSTER: Option<ClusterChoice> = group(CLUSTER_FLAGS, (choice, give
       typed[at]?.includes('://') ? url : url.replace('ws://', 'wss://'),
     ),
   };
-});
+}
 
 /** Selects among the clusters that `hearsay up` runs on this machine. Null matches every cluster. */
 interface LocalFilter {

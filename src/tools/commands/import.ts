@@ -1,33 +1,129 @@
 import { resolve } from 'node:path';
+import { LIMITS } from '../../base/limits.js';
 import { printable } from '../../base/text/printable.js';
-import { argument, flag } from '../../platform/flags/options.js';
-import { DEFAULT_SERVICE, SERVICE } from '../../server/flags.js';
+import {
+  argument,
+  flag,
+  forbid,
+  toggle,
+  usageError,
+  type Values,
+} from '../../platform/flags/options.js';
+import { listOf, oneOf, valueType } from '../../platform/flags/values.js';
+import type { Service } from '../../engine/service/define.js';
+import { DEFAULT_ADMINISTRATOR, DEFAULT_SERVICE, SERVICE } from '../../server/flags.js';
 import { prepareInitialState } from '../../server/process/initial-state.js';
 import { command } from '../cli/command.js';
 import { Notices, showingProgress } from '../cli/notices.js';
+import { printAnswer, REMOTE_CLUSTER } from '../cli/reach.js';
+import type { Surroundings } from '../cli/surroundings.js';
+import { importRows } from '../import/import-rows.js';
+import type { Rename } from '../import/names.js';
 import { loadService } from '../service-file/own-service.js';
 
+const rename = valueType('OLD=NEW or TABLE.OLD=NEW', (typed): Rename | undefined => {
+  const [, from, to] = /^([^=]+)=\s*(\w+)\s*$/.exec(typed) ?? [];
+  return from === undefined || to === undefined ? undefined : { from, to };
+});
+
+const FOR_RUNNING_CLUSTER = {
+  table: flag('--table NAME', 'fill only this table'),
+  renames: flag(
+    '--map OLD=NEW,…',
+    'the declared name for a table, a COLUMN or a TABLE.COLUMN of the files',
+    listOf(rename),
+  ),
+  decimal: flag('--decimal SIGN', 'the decimal sign in CSV files: . or ,', oneOf(['.', ','])),
+  dates: flag('--dates', 'the order of dates in CSV files', oneOf(['day-first', 'month-first'])),
+  isDryRun: toggle('--dry-run', 'check the rows, and write nothing'),
+  user: flag(
+    '--user USER',
+    `the administrator, if there is no token (default ${DEFAULT_ADMINISTRATOR})`,
+  ),
+  cluster: REMOTE_CLUSTER,
+};
+
+const OPTIONS = {
+  folder: argument('DIR|FILE', 'the folder or file to import').required(),
+  service: SERVICE.default(DEFAULT_SERVICE),
+  data: flag('--data DIR', 'build the initial state of a future cluster in this data folder'),
+  ...FOR_RUNNING_CLUSTER,
+};
+
+type ImportOptions = Values<typeof OPTIONS>;
+
 export const importCommand = command({
-  about: 'checks initial data and builds the initial state, without starting a cluster',
-  options: {
-    folder: argument('DIR|FILE', 'the folder or the zip or SQLite file to import').required(),
-    service: SERVICE.default(DEFAULT_SERVICE),
-    data: flag('--data DIR', 'data folder of the future cluster').required(),
+  about: 'adds the rows of files to a running cluster, or builds the initial state of a new one',
+  notes: [
+    'A running cluster takes CSV, JSON Lines and SQLite files. If one row is wrong, nothing is written. Rows whose keys exist stay unchanged.',
+    "With --data, the service's seed reads a folder, a zip file or an SQLite file.",
+    'Exit status: 0 done, 1 refused, 2 wrong rows or arguments, 3 no answer.',
+  ],
+  options: OPTIONS,
+
+  check(_, given) {
+    const flags = Object.values(FOR_RUNNING_CLUSTER).flatMap(({ syntax }) => syntax);
+    const why = '--data prepares a new cluster; omit it to fill a running one';
+    forbid(
+      given,
+      '--data',
+      flags.map(({ name }) => name),
+      why,
+    );
   },
 
-  async run({ folder, data, service: chosen }, { stdout, stderr }) {
-    const service = await loadService(chosen);
-    const { stateHash, database } = await showingProgress(folder, stderr, (onProgress) =>
-      prepareInitialState({
-        service,
-        data: resolve(data),
-        importFrom: folder,
-        onProgress,
-        onNotice: new Notices(stderr).say,
-      }),
-    );
-    const words = `${data} begins with state ${stateHash} (${database.length} bytes) from ${folder}`;
-    stdout.write(`${printable(words)}\n`);
-    return 0;
+  async run(options, surroundings) {
+    const service = await loadService(options.service);
+    return options.data === undefined
+      ? fillRunningCluster(service, options, surroundings)
+      : buildInitialState(service, options.folder, options.data, surroundings);
   },
 });
+
+function fillRunningCluster(
+  { name, recording }: Service,
+  options: ImportOptions,
+  surroundings: Surroundings,
+): Promise<number> {
+  const { folder: path, service, table, renames = [], decimal, dates, isDryRun } = options;
+  const tables = recording?.tables;
+  if (!tables?.size)
+    throw usageError(
+      `a running cluster imports only into \`tables\` of edition 3, and ${name} has none: give --service FILE, or --data DIR for a new cluster`,
+    );
+  const hasToken = Boolean(options.cluster.token ?? surroundings.environment['HEARSAY_TOKEN']);
+  const { user = hasToken ? '' : DEFAULT_ADMINISTRATOR } = options;
+  const request = {
+    ...{ path, service: name, tables, table, renames, isDryRun },
+    notation: { ...(decimal && { decimal }), ...(dates && { dates }) },
+  };
+  return printAnswer(
+    {
+      cluster: { ...options.cluster, service },
+      options: { user, timeoutMs: LIMITS.timeoutMs },
+      json: false,
+    },
+    surroundings,
+    (client) => importRows(client, request, surroundings),
+  );
+}
+
+async function buildInitialState(
+  service: Service,
+  folder: string,
+  data: string,
+  { stdout, stderr }: Surroundings,
+): Promise<number> {
+  const { stateHash, database } = await showingProgress(folder, stderr, (onProgress) =>
+    prepareInitialState({
+      service,
+      data: resolve(data),
+      importFrom: folder,
+      onProgress,
+      onNotice: new Notices(stderr).say,
+    }),
+  );
+  const words = `${data} begins with state ${stateHash} (${database.length} bytes) from ${folder}`;
+  stdout.write(`${printable(words)}\n`);
+  return 0;
+}

@@ -13,6 +13,12 @@ import { lineCountOf, type TableName, TablePlace, tableText } from './table-text
 /** A quote that never closes would take the rest of the file into one value. */
 const ROW_LENGTH_MAX = 1024 * 1024;
 
+export interface QuotedRow extends SourceRow {
+  /** With the option `quotings`: true for each field that has quotes. */
+  readonly quotings?: readonly unknown[] | undefined;
+  readonly separator?: string;
+}
+
 /**
  * Yields the header, then rows of the same width. With `isHeader`, lines above the header are skipped. The caller
  * may reuse a chunk once the next is requested. Throws HearsayError INVALID.
@@ -21,8 +27,9 @@ export function* tableRows(
   chunks: Iterable<Uint8Array>,
   name: TableName,
   isHeader?: IsHeader,
-  { skipEmpty, nulls = false, keepFormulas = false }: RowOptions = {},
-): Generator<SourceRow, void, undefined> {
+  options: RowOptions & { readonly quotings?: boolean } = {},
+): Generator<QuotedRow, void, undefined> {
+  const { skipEmpty, nulls = false, keepFormulas = false } = options;
   const place = new TablePlace(name);
   let keepsEmpty = skipEmpty === false;
   let header: readonly string[] | undefined;
@@ -36,7 +43,8 @@ export function* tableRows(
     }
     if (header === undefined) continue;
     const hasFormulas = !keepFormulas && text.includes('="');
-    const quotings = nulls ? splitter.quotingsIn(text) : undefined;
+    const needsQuotings = nulls || (options.quotings === true && text.includes('"'));
+    const quotings = needsQuotings ? splitter.quotingsIn(text) : undefined;
     let index = 0;
     for (const fields of rows) {
       const row =
@@ -52,7 +60,8 @@ export function* tableRows(
       }
       if (row !== undefined && (keepsEmpty || !isEmpty)) {
         const read = { line: place.line, fields: hasFormulas ? row.map(exportedText) : row };
-        yield quotings === undefined ? read : withNulls(read, quotings[index]);
+        if (options.quotings !== true) yield nulls ? withNulls(read, quotings?.[index]) : read;
+        else yield { line: read.line, fields: read.fields, quotings: quotings?.[index], separator };
       }
       index++;
       place.line += lineCountOf(fields);

@@ -1,0 +1,101 @@
+/** Asks a running cluster about its rows, and sends it new ones. */
+
+import { HearsayError } from '../../base/errors.js';
+import { IMPORT, type ImportArguments, type ImportResult } from '../../base/import-update.js';
+import { LIMITS } from '../../base/limits.js';
+import { runSql } from '../../client/admin/sql.js';
+import type { PageClient } from '../../client/api.js';
+import { lacksImport } from '../../compat/wording.js';
+import type { MergedTable } from '../../engine/merged/table.js';
+import type { SqlValue } from '../../platform/ports/database.js';
+
+export type ImportClient = Pick<PageClient, 'query' | 'update' | 'service'>;
+
+/** The values in one statement. Each quote in them is doubled. */
+const VALUES_LENGTH = LIMITS.argumentBytes / 4;
+
+export class ClusterRows {
+  readonly #client: ImportClient;
+  readonly #isEmpty = new Map<MergedTable, boolean>();
+
+  constructor(client: ImportClient) {
+    this.#client = client;
+  }
+
+  /** Throws HearsayError INVALID unless the cluster runs this service, and has these tables with the same keys. */
+  async expectTables(service: string, tables: readonly MergedTable[]): Promise<void> {
+    const remedy = 'give --service the build that the cluster runs';
+    if (this.#client.service !== service)
+      throw new HearsayError(
+        'INVALID',
+        `the cluster runs ${this.#client.service}, not ${service}: ${remedy}`,
+      );
+    const { rows } = await runSql(this.#client);
+    for (const { name, key, description } of tables) {
+      const [, itsKey, itsColumns] = rows.find(([table]) => table === name) ?? [];
+      const columns = typeof itsColumns === 'string' ? itsColumns.split(', ') : [];
+      const isSame =
+        itsKey === key.map((column) => column.name).join(', ') &&
+        description.columns.every((column) => columns.includes(column.name));
+      if (isSame) continue;
+      const what = itsKey === undefined ? `no table ${name}` : `other columns in ${name}`;
+      throw new HearsayError('INVALID', `the cluster has ${what}: ${remedy}`);
+    }
+  }
+
+  async isEmpty(table: MergedTable): Promise<boolean> {
+    if (!this.#isEmpty.has(table)) {
+      const { rows } = await runSql(this.#client, `SELECT 1 FROM "${table.name}" LIMIT 1`);
+      this.#isEmpty.set(table, rows.length === 0);
+    }
+    return this.#isEmpty.get(table) === true;
+  }
+
+  /** Returns the candidates whose values some row of the table has in these columns. */
+  async find<Candidate extends { readonly values: readonly SqlValue[] }>(
+    table: MergedTable,
+    columns: readonly string[],
+    candidates: readonly Candidate[],
+  ): Promise<Set<Candidate>> {
+    if (candidates.length === 0 || (await this.isEmpty(table))) return new Set();
+    const texts = candidates.map(({ values }) => JSON.stringify(values));
+    const terms = columns.map((name, at) => `own."${name}" = wanted.value ->> ${at}`).join(' AND ');
+    const found = new Set<string | undefined>();
+    for (const part of partsOf(new Set(texts))) {
+      const { rows } = await runSql(
+        this.#client,
+        `SELECT wanted.key FROM json_each('[${part.join().replaceAll("'", "''")}]') wanted
+          WHERE EXISTS (SELECT 1 FROM "${table.name}" own WHERE ${terms})`,
+      );
+      for (const [at] of rows) found.add(part[at as number]);
+    }
+    return new Set(candidates.filter((_, at) => found.has(texts[at])));
+  }
+
+  /** Returns how many rows of each table were new. The client retries the update until its timeout. */
+  async add(tables: ImportArguments['tables']): Promise<readonly number[]> {
+    try {
+      const { result } = await this.#client.update(IMPORT.name, { tables });
+      return (result as ImportResult).added;
+    } catch (error) {
+      if (!(error instanceof HearsayError) || !lacksImport(error)) throw error;
+      const cause = 'a process of the cluster cannot import';
+      const remedy = 'run a release of hearsay after 0.7.0 and a service of edition 3 everywhere';
+      throw new HearsayError('VERSION', `${cause}: ${remedy}`, { cause: error });
+    }
+  }
+}
+
+function* partsOf(texts: Iterable<string>): Generator<string[]> {
+  let part: string[] = [];
+  let length = 0;
+  for (const text of texts) {
+    if (part.length > 0 && length + text.length > VALUES_LENGTH) {
+      yield part;
+      [part, length] = [[], 0];
+    }
+    part.push(text);
+    length += text.length + 1;
+  }
+  yield part;
+}

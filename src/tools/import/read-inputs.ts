@@ -1,0 +1,133 @@
+/** Assigns each input to its table, and stages its rows. Reports the faults that a row has by itself, and repeated keys. */
+
+import { HearsayError } from '../../base/errors.js';
+import { LIMITS } from '../../base/limits.js';
+import { alternatives, listed, show } from '../../base/text/phrases.js';
+import type { MergedTable } from '../../engine/merged/table.js';
+import type { MergedTables } from '../../engine/merged/tables.js';
+import { importedColumnsOf } from '../../engine/recorded/import-update.js';
+import { RESERVED_PREFIX } from '../../engine/sql/schema.js';
+import type { SqlValue, StateDatabase } from '../../platform/ports/database.js';
+import type { Findings } from './findings.js';
+import { type Input, Unreadable } from './input.js';
+import type { FoundInputs } from './inputs.js';
+import type { Names } from './names.js';
+import { RowCheck } from './row-check.js';
+import { type Origin, StagedTable } from './stage.js';
+
+export interface Assignment {
+  /** Among the found inputs. */
+  readonly index: number;
+  readonly input: Input;
+  readonly table: MergedTable;
+}
+
+/** `only` is the value of `--table`. Throws HearsayError INVALID unless some input has a table. */
+export function assign(
+  { inputs, isTextFile, unread }: FoundInputs,
+  tables: MergedTables,
+  only: string | undefined,
+  names: Names,
+  findings: Findings,
+): Assignment[] {
+  const chosen = only === undefined ? undefined : tables.get(only);
+  if (only !== undefined && chosen === undefined)
+    throw new HearsayError(
+      'INVALID',
+      `--table ${show(only)} is not in \`tables\`; ${alternatives(only, [...tables.keys()])}`,
+    );
+  const others: string[] = [];
+  const assignments = inputs.flatMap((input, index) => {
+    const table = (isTextFile && chosen) || names.tableFor(input, tables);
+    if (table === undefined && !RESERVED_PREFIX.test(input.name)) others.push(input.name);
+    return table !== undefined && table === (chosen ?? table) ? { index, input, table } : [];
+  });
+  if (assignments.length === 0) {
+    const [wanted, flag] = [only ?? 'TABLE', isTextFile ? '--table ' : '--map NAME='];
+    throw new HearsayError(
+      'INVALID',
+      `found ${listed(inputs.map(({ name }) => show(name))) || 'no table'}, but the service's tables are ` +
+        `${[...tables.keys()].join(', ')}: give ${flag}${wanted}`,
+    );
+  }
+  if (chosen === undefined && others.length > 0)
+    findings.notice(`unused, because the service declares no such table: ${others.join(', ')}`);
+  if (unread.length > 0) findings.notice(`unused, because of the format: ${listed(unread)}`);
+  return assignments;
+}
+
+/** The rows between two reports of the progress. */
+const STEP_ROWS = 2000;
+
+export class InputReader {
+  readonly staged = new Map<MergedTable, StagedTable>();
+  readonly #db: StateDatabase;
+  readonly #names: Names;
+  readonly #findings: Findings;
+
+  constructor(db: StateDatabase, names: Names, findings: Findings) {
+    this.#db = db;
+    this.#names = names;
+    this.#findings = findings;
+  }
+
+  /** Yields the part of all inputs that is read, from 0 to 1. */
+  *read(assignments: readonly Assignment[]): Generator<number> {
+    const total = assignments.reduce((sum, { input }) => sum + input.size, 1);
+    let before = 0;
+    for (const assignment of assignments) {
+      for (const size of this.#readOne(assignment)) yield (before + size) / total;
+      before += assignment.input.size;
+    }
+    // An input that has ended early may have had those names.
+    if ([...this.staged.values()].some(({ isIncomplete }) => isIncomplete)) return;
+    for (const { from, to } of this.#names.unused)
+      this.#findings.fault(`--map ${from}=${to} matches no table and no column: check both names`);
+  }
+
+  *#readOne({ index, input, table }: Assignment): Generator<number> {
+    const findings = this.#findings;
+    const staged =
+      this.staged.get(table) ?? new StagedTable(this.#db, table, importedColumnsOf(table));
+    this.staged.set(table, staged);
+    const [unused, changed] = [new Set<string>(), new Set<unknown>()];
+    const target = this.#names.targetOf(input, table, findings.notice, (heading) => {
+      if (unused.size < LIMITS.importUnusedColumns) unused.add(heading);
+    });
+    let origin: Origin = [index, 0];
+    const check = new RowCheck(table, (column, what) => {
+      if (!changed.has(column)) findings.notice(`${findings.placeOf(origin)}: ${what}`);
+      changed.add(column);
+    });
+    let [size, rows] = [0, 0];
+    try {
+      for (const { number, fields } of input.rows(target, (read) => (size = read))) {
+        origin = [index, number];
+        if (fields instanceof Unreadable) findings.faultAt(origin, fields.why);
+        else this.#stage(staged, origin, check.check(fields));
+        if (++rows % STEP_ROWS === 0) yield size;
+      }
+    } catch (error) {
+      if (!(error instanceof HearsayError)) throw error;
+      findings.fault(error.message);
+      staged.isIncomplete = true;
+    }
+    if (unused.size > 0)
+      findings.notice(`${input.label} has unused columns: ${[...unused].map(show).join(', ')}`);
+    yield input.size;
+  }
+
+  /** A wrong row is staged too, so that its children cause no further faults. */
+  #stage(staged: StagedTable, origin: Origin, row: ReturnType<RowCheck['check']>): void {
+    const findings = this.#findings;
+    for (const fault of row.faults) findings.faultAt(origin, fault);
+    const key = row.stored.slice(0, staged.key.length);
+    const rival = key.includes(undefined) ? null : staged.add(origin, row);
+    if (rival === null) return;
+    const values = describeValues(staged.key, key as SqlValue[]);
+    findings.faultAt(origin, `${findings.placeOf(rival, origin)} has the same key: ${values}`);
+  }
+}
+
+export const describeValues = (columns: readonly string[], values: readonly SqlValue[]): string =>
+  columns.map((name, at) => `${name} ${show(values[at])}`).join(', ');

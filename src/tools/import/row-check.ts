@@ -1,0 +1,94 @@
+/** Checks a row as the primary will, and measures what it adds to an update. */
+
+import { describeBytes } from '../../base/bytes.js';
+import { thrownText } from '../../base/errors.js';
+import { show } from '../../base/text/phrases.js';
+import type { Column } from '../../engine/merged/column.js';
+import { JSON_TEXT } from '../../engine/merged/column-kinds.js';
+import type { MergedTable } from '../../engine/merged/table.js';
+import { importedColumnsOf, refusalOfFile } from '../../engine/recorded/import-update.js';
+import type { SqlValue } from '../../platform/ports/database.js';
+import { checkArguments } from '../../wire/arguments.js';
+import { fitsOneUpdate, type Size } from './batches.js';
+import { Unreadable } from './input.js';
+
+export interface CheckedRow extends Size {
+  /** The fields as the update takes them. */
+  readonly json: string;
+  /** The value that each column will have. Undefined if the value is wrong. */
+  readonly stored: readonly (SqlValue | undefined)[];
+  readonly faults: readonly string[];
+}
+
+/** What a logged value takes at most, beside its name: a number, a short text, or the path to a long text in the arguments. */
+const VALUE_BYTES = 100;
+
+export class RowCheck {
+  readonly columns: readonly Column[];
+  readonly #table: MergedTable;
+  readonly #onChange: (column: Column, what: string) => void;
+  readonly #fixedBytes: number;
+
+  /** `onChange` gets each value that a schema converts. */
+  constructor(table: MergedTable, onChange: (column: Column, what: string) => void) {
+    this.columns = importedColumnsOf(table);
+    this.#table = table;
+    this.#onChange = onChange;
+    // Counters need a second write, with the table and the key.
+    const named = [table.description, ...this.columns];
+    const again = table.mayCount ? [table.description, ...table.key] : [];
+    this.#fixedBytes = [...named, ...again].reduce(
+      (sum, { identity }) => sum + identity.length + VALUE_BYTES,
+      0,
+    );
+  }
+
+  check(fields: Readonly<Record<string, unknown>>): CheckedRow {
+    const faults: string[] = [];
+    let bytes = this.#fixedBytes;
+    const stored = this.columns.map((column) => {
+      const given = fields[column.name];
+      const value = this.#storedOf(column, given);
+      if (value instanceof Unreadable) return void faults.push(value.why);
+      // The writes are JSON within JSON, and repeat each text that is no argument.
+      if (typeof value === 'string' && value !== given)
+        bytes += Buffer.byteLength(JSON.stringify(JSON.stringify(value)));
+      return value;
+    });
+    const json = faults.length > 0 ? '' : JSON.stringify(fields);
+    bytes += Buffer.byteLength(json);
+    if (!fitsOneUpdate({ length: json.length, bytes }))
+      faults.push(
+        `the row has ${describeBytes(Buffer.byteLength(json))}, and fits into no update: shorten its longest value`,
+      );
+    return { json, stored, faults, length: json.length, bytes };
+  }
+
+  #storedOf(column: Column, given: unknown): SqlValue | Unreadable {
+    const { name } = column;
+    if (column.isFile && given != null) return new Unreadable(refusalOfFile(name));
+    if (given instanceof Unreadable) return given;
+    try {
+      const value = column.parseRead(given);
+      if (given === undefined || value === given) return value;
+      expectSendable(name, given);
+      const isSame =
+        column.type === JSON_TEXT || (typeof given === 'boolean' && value === Number(given));
+      if (!isSame)
+        this.#onChange(column, `${name} is ${show(given)}, which its schema makes ${show(value)}`);
+      return value;
+    } catch (error) {
+      if (given === undefined) return new Unreadable(`${name} is missing, and has no default`);
+      const why = thrownText(error).replace(`${this.#table.name}.${name} `, `${name} `);
+      const hint = Reflect.get(Object(error) as object, 'hint') as unknown;
+      if (typeof hint === 'string') return new Unreadable(`${why}, ${hint}`);
+      return new Unreadable(why.startsWith(name) ? why : `${name} cannot be stored: ${why}`);
+    }
+  }
+}
+
+/** Throws unless the value is JSON, at the depth that it has in the update. */
+function expectSendable(name: string, value: unknown): void {
+  if (typeof value === 'boolean') return;
+  checkArguments({ tables: [{ rows: [{ [name]: value }] }] });
+}
