@@ -1,5 +1,5 @@
 /**
- * Measures the manual's import recipe on a merged table, beside PostgreSQL's statement for many rows.
+ * Measures updates of many rows on a merged table, beside PostgreSQL's statement for many rows.
  * Usage: `node dist/bench/import-main.js [TURNS] [ROWS_AN_UPDATE] [IN_FLIGHT]`. bench/README.md gives the method.
  */
 
@@ -21,7 +21,7 @@ const inFlight = wholeNumber(1, 64).parse(process.argv[4] ?? '4', 'IN_FLIGHT');
 
 const print = (line: string): void => void process.stdout.write(`${line}\n`);
 
-/** Sends one turn's new rows as the recipe does, and returns the rows a second. */
+/** Sends one turn's new rows, and returns the rows a second. */
 async function importRows(turn: number, send: (rows: Pair[]) => Promise<unknown>): Promise<number> {
   const [open, beganMs] = [[] as Promise<unknown>[], performance.now()];
   for (let first = 0; first < TURN_ROWS; first += size) {

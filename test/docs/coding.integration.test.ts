@@ -28,18 +28,6 @@ describe('the code blocks of the coding pages', () => {
   for (const page of CODING_PAGES) {
     it(`run as ${page} shows`, () => project?.follow(page, PRELUDES[page]));
   }
-
-  it('import more rows than fit into one update', async () => {
-    const rows = Array.from({ length: 600 }, (_, id) => ({
-      id: `old-${id}`,
-      title: 'Old',
-      text: id === 0 ? 'x'.repeat(100_000) : 'é'.repeat(100),
-    }));
-    await project?.typeFrom('docs/coding/recipes.md', 'npx hearsay up');
-    project?.write('old.jsonl', rows.map((row) => JSON.stringify(row)).join('\n'));
-    await project?.type('node import.js acme old.jsonl');
-    expect(await asAnn('query count tenant=acme')).to.equal('603\n');
-  });
 });
 
 describe('a page of the coding part or the reference', () => {

@@ -19,7 +19,7 @@ import { Names, type Rename } from './names.js';
 import { assign, InputReader } from './read-inputs.js';
 import { RelationCheck } from './relations.js';
 import { RowOrder } from './row-order.js';
-import type { StagedRow, StagedTable } from './stage.js';
+import type { ScratchDatabase, StagedRow, StagedTable } from './stage.js';
 
 export interface ImportRequest {
   readonly path: string;
@@ -82,7 +82,7 @@ async function check(
   onEnd(() => database.close());
   onEnd(release);
   database.begin();
-  const reader = new InputReader(database, names, findings);
+  const reader = new InputReader(database as ScratchDatabase, names, findings);
   const checkAll = async (onProgress: (done: number) => void): Promise<void> => {
     let restedAtMs = scheduler.monotonicMs();
     const step = async (done: number): Promise<void> => {

@@ -7,13 +7,13 @@ import type { MergedTable } from '../../engine/merged/table.js';
 import type { MergedTables } from '../../engine/merged/tables.js';
 import { importedColumnsOf } from '../../engine/recorded/import-update.js';
 import { RESERVED_PREFIX } from '../../engine/sql/schema.js';
-import type { SqlValue, StateDatabase } from '../../platform/ports/database.js';
+import type { SqlValue } from '../../platform/ports/database.js';
 import type { Findings } from './findings.js';
 import { type Input, Unreadable } from './input.js';
 import type { FoundInputs } from './inputs.js';
 import type { Names } from './names.js';
 import { RowCheck } from './row-check.js';
-import { type Origin, StagedTable } from './stage.js';
+import { type Origin, type ScratchDatabase, StagedTable } from './stage.js';
 
 export interface Assignment {
   /** Among the found inputs. */
@@ -61,11 +61,11 @@ const STEP_ROWS = 2000;
 
 export class InputReader {
   readonly staged = new Map<MergedTable, StagedTable>();
-  readonly #db: StateDatabase;
+  readonly #db: ScratchDatabase;
   readonly #names: Names;
   readonly #findings: Findings;
 
-  constructor(db: StateDatabase, names: Names, findings: Findings) {
+  constructor(db: ScratchDatabase, names: Names, findings: Findings) {
     this.#db = db;
     this.#names = names;
     this.#findings = findings;

@@ -6,6 +6,8 @@ import type { SqlValue, StateDatabase } from '../../platform/ports/database.js';
 import type { Size } from './batches.js';
 import type { CheckedRow } from './row-check.js';
 
+export type ScratchDatabase = Required<Pick<StateDatabase, 'exec' | 'run' | 'arrays'>>;
+
 /** Where a row comes from: the index of its input, and its line or position there. */
 export type Origin = readonly [input: number, number: number];
 
@@ -40,13 +42,13 @@ export class StagedTable {
   present = 0;
   /** An input could not be read to its end, so rows may be missing. */
   isIncomplete = false;
-  readonly #db: StateDatabase;
+  readonly #db: ScratchDatabase;
   readonly #name: string;
   /** The indexes of the columns that keys, unique lists and references have. */
   readonly #kept: readonly number[];
   readonly #insert: string;
 
-  constructor(db: StateDatabase, table: MergedTable, columns: readonly Column[]) {
+  constructor(db: ScratchDatabase, table: MergedTable, columns: readonly Column[]) {
     this.table = table;
     this.key = table.key.map(({ name }) => name);
     this.#db = db;

@@ -13,7 +13,7 @@ export const reworded = (message: string): string =>
     .replace(/\{"?(decimal|dates)"?:"([^"]+)"\}|\{ (decimal|dates): '([^']+)' \}/g, '--$1$3 $2$4')
     .replace(/ to source\.records$|: if the file has no quoting.*$/, '');
 
-export const tableNameOf = (path: string, target: Target): Required<TableName> => ({
+export const tableNameOf = (path: string, target: Target): TableName & Pick<Target, 'notice'> => ({
   file: path,
   label: NO_LABEL,
   notice: (sentence) => target.notice(reworded(sentence)),

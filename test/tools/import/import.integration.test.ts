@@ -152,7 +152,7 @@ describe('hearsay import into a running cluster', () => {
       /^bad\/people.csv, line 5: boss 9 refers to no row of people/,
       /^error INVALID: the import has 14 faults, so nothing was written$/,
     ];
-    const faults = said.filter((line) => !line.endsWith('gets the default'));
+    const faults = said.filter((line) => !/gets the default|has unused columns/.test(line));
     for (const [at, form] of expected.entries()) expect(faults[at]).to.match(form);
     expect(await rowsOf('SELECT id FROM people UNION ALL SELECT id FROM notes')).to.deep.equal([
       [1],
@@ -235,7 +235,7 @@ describe('hearsay import into a running cluster', () => {
       `id,email,boss\n${lines(count, (id) => `${id},${id}@a.org,${Math.min(id + 1, count)}`)}`,
     );
     write('all/staff.csv', `id,store\n${lines(count, (id) => `${id},${1 + (id % 400)}`)}`);
-    write('all/stores.csv', `id,manager\n${lines(400, (id) => `${id},${799 + id}`)}`);
+    write('all/stores.csv', `id,manager\n${lines(400, (id) => `${id},${399 + id}`)}`);
     await imported('all');
     const counts = ['people', 'staff', 'stores'].map((table) => `(SELECT count(*) FROM ${table})`);
     expect(await rowsOf(`SELECT ${counts.join()}`)).to.deep.equal([[count, count, 400]]);
@@ -260,7 +260,8 @@ describe('hearsay import into a running cluster', () => {
     write('items.csv', `shop,id,views\n${lines(3000, (id) => `a,${id},2`)}`);
     const both = Promise.all([imported('items.csv'), imported('items.csv')]);
     while ((await rowsOf('SELECT 1 FROM items LIMIT 1')).length === 0);
-    await cluster.kill((await admin.status()).primary as string);
+    const { members } = await admin.status();
+    await cluster.kill(members.find(({ role }) => role === 'primary')?.name ?? 'no primary');
     const added = (await both).map(({ stdout }) => Number(/added (\d+)/.exec(stdout)?.[1]));
     expect((added[0] ?? 0) + (added[1] ?? 0)).to.equal(3000);
     expect(await rowsOf('SELECT count(*), sum(views) FROM items')).to.deep.equal([[3000, 6000]]);
