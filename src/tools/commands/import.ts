@@ -62,6 +62,10 @@ export const importCommand = command({
   options: OPTIONS,
 
   check(_, given) {
+    if (!given.has('--data') && !given.has('--service'))
+      throw usageError(
+        '--data DIR is missing for a new cluster, or --service FILE for a running one',
+      );
     const flags = Object.values(FOR_RUNNING_CLUSTER).flatMap(({ syntax }) => syntax);
     const why = '--data prepares a new cluster; omit it to fill a running one';
     forbid(

@@ -14,6 +14,8 @@ export type ImportClient = Pick<PageClient, 'query' | 'update' | 'service'>;
 /** The values in one statement. Each quote in them is doubled. */
 const VALUES_LENGTH = LIMITS.argumentBytes / 4;
 
+const SAME_BUILD = 'give --service the build that the cluster runs';
+
 export class ClusterRows {
   readonly #client: ImportClient;
   readonly #isEmpty = new Map<MergedTable, boolean>();
@@ -22,14 +24,15 @@ export class ClusterRows {
     this.#client = client;
   }
 
-  /** Throws HearsayError INVALID unless the cluster runs this service, and has these tables with the same keys. */
-  async expectTables(service: string, tables: readonly MergedTable[]): Promise<void> {
-    const remedy = 'give --service the build that the cluster runs';
-    if (this.#client.service !== service)
-      throw new HearsayError(
-        'INVALID',
-        `the cluster runs ${this.#client.service}, not ${service}: ${remedy}`,
-      );
+  /** Throws HearsayError INVALID if the cluster runs another service. */
+  expectService(name: string): void {
+    const { service } = this.#client;
+    if (service !== name)
+      throw new HearsayError('INVALID', `the cluster runs ${service}, not ${name}: ${SAME_BUILD}`);
+  }
+
+  /** Throws HearsayError INVALID unless the cluster has these tables, with their keys and columns. */
+  async expectTables(tables: readonly MergedTable[]): Promise<void> {
     const { rows } = await runSql(this.#client);
     for (const { name, key, description } of tables) {
       const [, itsKey, itsColumns] = rows.find(([table]) => table === name) ?? [];
@@ -39,7 +42,7 @@ export class ClusterRows {
         description.columns.every((column) => columns.includes(column.name));
       if (isSame) continue;
       const what = itsKey === undefined ? `no table ${name}` : `other columns in ${name}`;
-      throw new HearsayError('INVALID', `the cluster has ${what}: ${remedy}`);
+      throw new HearsayError('INVALID', `the cluster has ${what}: ${SAME_BUILD}`);
     }
   }
 

@@ -3,9 +3,10 @@
 import { HearsayError } from '../../base/errors.js';
 import { show } from '../../base/text/phrases.js';
 import { cellTypesOf } from '../../engine/csv/cell-types.js';
+import type { RecordOptions } from '../../engine/csv/records.js';
 import { CsvTable } from '../../engine/csv/table.js';
 import { textOfFormula, withoutMisreading } from '../../engine/csv/text.js';
-import { type RecordOptions, TypedColumn } from '../../engine/csv/typed-column.js';
+import { TypedColumn } from '../../engine/csv/typed-column.js';
 import type { Column } from '../../engine/merged/column.js';
 import { JSON_TEXT } from '../../engine/merged/column-kinds.js';
 import type { Source, SourceRow } from '../../platform/ports/source.js';
@@ -17,7 +18,7 @@ import { isPrintedNumber, valueOfJson } from './values.js';
 
 interface CsvFile {
   readonly path: string;
-  chunks(onRead?: (bytes: number) => void): Iterable<Uint8Array>;
+  readonly chunks: (onRead?: (bytes: number) => void) => Iterable<Uint8Array>;
   readonly onRead: (bytes: number) => void;
 }
 

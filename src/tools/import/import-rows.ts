@@ -71,12 +71,10 @@ async function check(
   const found = await findInputs(path, notation, onEnd);
   const [names, findings] = [new Names(request.renames), new Findings(found.inputs)];
   const assignments = assign(found, request.tables, request.table, names, findings);
-  await cluster.expectTables(
-    service,
-    assignments.map(({ table }) => table),
-  );
+  cluster.expectService(service);
   // An update without rows shows at once if the user may not import, or the cluster cannot.
   if (!isDryRun) await cluster.add([]);
+  await cluster.expectTables(assignments.map(({ table }) => table));
 
   const { database, release } = await openScratchDatabase(3, tmpdir());
   onEnd(() => database.close());

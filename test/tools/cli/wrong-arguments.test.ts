@@ -74,7 +74,7 @@ describe('reading a wrong command line', () => {
       '--kind must be update, query, gossip, fetch, order, members or process, not "rumour"',
     'log --format xml': '--format must be text, json or shiviz, not "xml"',
     'log now': 'unexpected argument "now"',
-    'import --data d': 'the folder or the zip or SQLite file to import is missing',
+    'import --data d': 'the folder or file to import is missing',
     'import folder': '--data DIR is missing',
     [`${REPLICA} rm-2=h:1 --data d`]: '--members must include this replica, rm-1',
     [`${REPLICA} rm-1=h:1`]: 'replica needs --data DIR or --ephemeral',

@@ -121,7 +121,7 @@ export function randomTables(seed: number): { service: Service; rows: Record<str
     updates: {
       fill: {
         ordering: 'forced',
-        args: z.object({ name: z.string(), rows: z.array(z.any()) }),
+        args: z.object({ name: z.string(), rows: z.array(z.record(z.string(), z.unknown())) }),
         apply(db, { name, rows }) {
           for (const row of rows) db.put(name, row);
         },
