@@ -19,6 +19,7 @@ import type { ClientOptions, QueryResult, UpdateResult } from './api.js';
 import { checkCall } from './checks.js';
 import { ConnectionEvents } from './events.js';
 import type { ClientComponents } from './frontend-connection.js';
+import { withHiddenId } from './hidden-id.js';
 import { DISCONNECTED, errorOf, Link } from './link.js';
 import type { LoginOptions } from './login.js';
 import type { SessionCall, SessionEffect, SessionEvent } from './session/events.js';
@@ -229,12 +230,7 @@ export class SessionDriver {
         const { result, copies, timestamp, repeated } = effect.message;
         const done = { result, copies, timestamp: timestamp.toJSON() };
         const reply = repeated === true ? { ...done, repeated } : done;
-        Object.defineProperty(reply, 'id', {
-          value: effect.id,
-          writable: true,
-          configurable: true,
-        });
-        return void this.#calls.end(effect.call, reply);
+        return void this.#calls.end(effect.call, withHiddenId(reply, effect.id));
       }
       case 'answered': {
         const { value, guarantee, timestamp, digest, difference } = effect.message;

@@ -68,5 +68,15 @@ describe("an update's id", () => {
     // Released programs compare whole results.
     deepStrictEqual(first, { result: null, copies: 1, timestamp: first.timestamp });
     deepStrictEqual(await post(7, ''), { result: null, copies: 1 });
+
+    // They also add an id of their own.
+    const [assigned, merged, proxied] = answers as { id: unknown; own?: true }[];
+    if (!assigned || !merged || !proxied) expect.fail();
+    assigned.id = 7;
+    Object.assign(merged, { own: true, id: 8 });
+    new Proxy(proxied, {}).id = 9;
+    expect([assigned, merged, proxied].map((each) => Object.entries(each).at(-1))).to.deep.equal(
+      [7, 8, 9].map((id) => ['id', id]),
+    );
   });
 });
