@@ -14,6 +14,7 @@ export {
   describeFile,
   downloadFile,
   file,
+  fileUrl,
   refuse,
   rowsAsArrays,
   uploadFile,

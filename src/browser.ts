@@ -16,6 +16,7 @@ export type { FileReference, ScopeKey } from './base/file-reference.js';
 export { file } from './engine/merged/file.js';
 export type { FileOptions } from './engine/merged/file.js';
 export type { FileUrlOptions, TransferOptions } from './files/api.js';
-export { describeFile, downloadFile, fileUrl, uploadFile } from './files/transfer.js';
+export { fileUrl } from './files/file-url.js';
+export { describeFile, downloadFile, uploadFile } from './files/transfer.js';
 export { defineTable } from './engine/merged/definition.js';
 export { rowsAsArrays } from './engine/sql/rows-as-arrays.js';

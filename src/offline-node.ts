@@ -14,10 +14,10 @@ import { countIn } from './offline/storage/unsent.js';
 import type { Service } from './engine/service/define.js';
 
 export { withFiles } from './files/folder.js';
+export { fileUrl } from './files/file-url.js';
 export {
   addFile,
   discardFile,
-  fileUrl,
   keepFile,
   releaseFile,
   watchFile,

@@ -3,7 +3,7 @@
 import { HearsayError } from '../base/errors.js';
 import type { FileReference, ScopeKey } from '../base/file-reference.js';
 import type { Operations, Readable, ScopeName, Store, WithScopes } from '../offline/api.js';
-import type { FileState, FileUrlOptions, TransferOptions } from './api.js';
+import type { FileState, TransferOptions } from './api.js';
 import type { StoreFiles } from './store-files.js';
 
 /**
@@ -83,22 +83,8 @@ export async function releaseFile<
   return filesOf(store).release({ file, scope, key });
 }
 
-/** Returns a short-lived URL of one file, for `<video>` or a link. It needs a network. Anybody who has the URL can read the file. */
-export async function fileUrl<
-  Known extends Operations,
-  Names extends string = string,
-  Given extends string = string,
->(
-  store: Store<Known> & WithScopes<Names>,
-  file: FileReference,
-  scope: ScopeName<Names, Given>,
-  key: ScopeKey,
-  options: FileUrlOptions = {},
-): Promise<string> {
-  return filesOf(store).url({ file, scope, key }, options);
-}
-
-function filesOf(store: object): StoreFiles {
+/** @internal */
+export function filesOf(store: object): StoreFiles {
   const { files } = store as { readonly files?: StoreFiles };
   if (files !== undefined) return files;
   throw new HearsayError('INVALID', 'this store has no files: open it with files: withFiles()');

@@ -12,7 +12,7 @@ import { type Channel, hashOf, receiveFile, requestFor, scopedFile, sendFile } f
 const PATIENCE_MS = 10_000;
 const AGAIN_MS = 200;
 
-type AnyClient = Pick<Client, 'user' | 'frontend'>;
+export type AnyClient = Pick<Client, 'user' | 'frontend'>;
 
 /** Each client's latest broken download. */
 const broken = new WeakMap<AnyClient, { readonly hash: string; readonly pieces: Blob[] }>();
@@ -65,19 +65,6 @@ export async function downloadFile(
     'UNAVAILABLE',
     'no reachable member has the bytes of this file yet: try again after its upload',
   );
-}
-
-/** Returns a short-lived URL of one file, for `<video>` or a link. Anybody who has the URL can read the file. */
-export async function fileUrl(
-  client: AnyClient,
-  file: FileReference,
-  scope: string,
-  key: ScopeKey,
-  options: FileUrlOptions = {},
-): Promise<string> {
-  const own = client as BackupClient;
-  const channel = { user: own.user, ask: own.askFile.bind(own) };
-  return urlOf(channel, () => own.httpUrl, { file, scope, key }, options);
 }
 
 /** `httpUrl` returns the URL of the front end in use. */

@@ -5,6 +5,7 @@ import { cpSync, existsSync, mkdirSync, rmSync, statSync, symlinkSync } from 'no
 import { join, posix } from 'node:path';
 import { promisify } from 'node:util';
 import { expect } from 'chai';
+import * as inBrowser from '../../src/browser.js';
 import { prose, read } from '../docs/pages.js';
 import { PROJECT, ProjectCopy } from './project-copy.js';
 
@@ -213,6 +214,17 @@ export const isOurs = (error: unknown): boolean => error instanceof HearsayError
 await startCluster({ service: shows });
 `;
 
+/** Two modules may share a name only if it is the same thing in both. */
+const EXPORT_ALL = ['', '/offline', '/device', '/testing']
+  .map((path) => `export * from 'hearsay${path}';`)
+  .join('\n');
+
+/** Uses each value that a page can import. */
+const USE_ALL_IN_PAGE = `import * as hearsay from 'hearsay';
+export const values: unknown[] = [${Object.keys(inBrowser)
+  .map((name) => `hearsay.${name}`)
+  .join()}];`;
+
 interface PackedFile {
   readonly path: string;
   readonly size: number;
@@ -274,6 +286,8 @@ describe('the types of the package', () => {
     user.write('use.ts', USE);
     user.write('hooks.ts', USE_HOOKS);
     user.write('page.ts', USE_IN_PAGE);
+    user.write('shared.ts', EXPORT_ALL);
+    user.write('values.ts', USE_ALL_IN_PAGE);
   });
   after(() => user.remove());
 
@@ -287,11 +301,11 @@ describe('the types of the package', () => {
   }
 
   it('are whole in a strict project that writes declarations, and follow from the service', () =>
-    expectCompiles('--module nodenext --target es2022 --types node use.ts hooks.ts'));
+    expectCompiles('--module nodenext --target es2022 --types node use.ts hooks.ts shared.ts'));
 
   it('describe services under the condition `browser` too', () =>
     expectCompiles(
-      '--module preserve --target esnext --customConditions browser page.ts hooks.ts',
+      '--module preserve --target esnext --customConditions browser page.ts hooks.ts shared.ts values.ts',
     ));
 
   it('are listed for `moduleResolution: node10`, which ignores `exports`', () => {
