@@ -120,6 +120,16 @@ const reportsOf = (version: number, hasUrgent = version > 1): Service =>
           if (sells) db.put('reports', { ws, id: context.id, notes: 'sold' });
         },
       },
+      mark: {
+        ...{ about, ordering, args: z.object({ ws: text, by: text, link: text, also: text }) },
+        apply(db, { ws, by, link, also }, context) {
+          const marker = { ws, id: KEYS[by]?.(context) ?? '' };
+          if (link === '') db.put('cards', marker);
+          else db.put('photos', { ...marker, link });
+          if (also === 'put') db.put('reports', { ws, id: context.id, notes: 'sold' });
+          if (also === 'patch') db.patch('reports', { ws, id: 'old' }, { notes: 'seen' });
+        },
+      },
       drop: {
         ...{ about, ordering, args: z.object(key) },
         apply: (db, row) => db.remove('reports', row),
@@ -638,6 +648,23 @@ describe('rows whose keys come from the time', () => {
       return play({}, ensure(links[0]), DAY_MS, ensure(links[1]), send, async (page) => {
         expect(failedOf(page.store)).to.deep.equal(failed);
         expect(await storedNotes(page)).to.have.length(sells ? 2 - failed.length : 0);
+      });
+    });
+  }
+
+  for (const [what, by, links, also, failed] of [
+    ['hold back no note that marks its day with a `put`', 'day', ['', ''], 'put', []],
+    ['hold back no note whose mark has equal values', 'day', ['on', 'on'], 'put', []],
+    ['hold back no edit that marks its day', 'day', ['', ''], 'patch', []],
+    ['list a `put` that would lose a value', 'day', ['one', 'two'], 'put', ['mark']],
+    ['list a `put` that is the whole update', 'day', ['', ''], '', ['mark']],
+    ['list a `put` whose key stands for its call', 'second', ['', ''], 'patch', ['mark']],
+  ] as const) {
+    it(what, () => {
+      const mark = (link: string) => async (page: Page) =>
+        void (await page.call('mark', { by, link, also }));
+      return play({}, mark(links[0]), DAY_MS, mark(links[1]), send, async (page) => {
+        expect(failedOf(page.store)).to.deep.equal(failed);
       });
     });
   }

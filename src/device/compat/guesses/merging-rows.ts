@@ -14,6 +14,8 @@ export const MERGES: Reason = {
     "the update was not sent, because its row's key comes from the time of sending, and another row has got that key: a retry overwrites that row, unless the time then gives another key",
 };
 
+const SECOND_MS = 1000;
+
 /** A write that creates a row, as the cluster will run it, and as the device has shown it. */
 interface Creation {
   readonly final: Write;
@@ -41,13 +43,29 @@ export class MergingRows {
       this.#latestCreationOf(row, this.#done.latestFirst(state, batch, row, settled));
     const hasOwnRow = (): boolean =>
       writes.some((write) => creates(write) && earlierOf(write) === undefined);
+    const editsOtherRow = (row: Row): boolean =>
+      writes.some((write) => !creates(write) && !isOn(write, row));
     return writes.some((write, at) => {
       if (!creates(write) || isTally(write) || !this.#service.heldTables.includes(write.table))
         return false;
       const [own, other] = [this.#creationAt(sent, at), earlierOf(write)];
       if (!own.shown || !other?.shown || isSame(own.shown.key, other.shown.key)) return false;
+      if (!losesNoValue(own, other)) return true;
       // A sale that ensures its day's row lives on in its own row.
-      return !(write.method === 'ensure' && losesNoValue(own, other) && hasOwnRow());
+      if (write.method === 'ensure' && hasOwnRow()) return false;
+      // Under a finer key, each row may be the only record of its call.
+      return !((hasOwnRow() || editsOtherRow(write)) && this.#marksPeriod(sent, write));
+    });
+  }
+
+  /** Whether the update creates the same row at another second too, as with the key of an hour. */
+  #marksPeriod(sent: Sent, row: Row): boolean {
+    const { physicalMs = sent.update.timeMs, logical = 0 } = sent.stamp ?? {};
+    return [-SECOND_MS, SECOND_MS].some((shiftMs) => {
+      const stamp = { physicalMs: physicalMs + shiftMs, logical };
+      return this.#finalWritesOf({ ...sent, stamp }).some(
+        (write) => creates(write) && isOn(write, row),
+      );
     });
   }
 
@@ -75,7 +93,7 @@ export class MergingRows {
   }
 }
 
-/** Whether the earlier row has all values of an `ensure`, apart from those that come from the time of sending. */
+/** Whether the earlier row has all values of a creation, apart from those that come from the time of sending. */
 const losesNoValue = ({ final, shown }: Creation, earlier: Creation): boolean =>
   Object.entries(final.values).every(
     ([name, value]) => value === earlier.final.values[name] || value !== shown?.values[name],
