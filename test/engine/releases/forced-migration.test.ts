@@ -35,11 +35,12 @@ describe('the entry that migrates forced tables', () => {
     database.all('SELECT * FROM seats'),
   ];
 
-  async function start(service: Service) {
-    service.bringForward(database, true);
+  async function start(service: Service, logsIndexes = false) {
+    service.bringForward(database, true, logsIndexes);
     await database.recovery?.prepare();
     const recording = service.recording ?? expect.fail();
-    const pending = recording.pendingMigration(database) ?? expect.fail('nothing is pending');
+    const pending =
+      recording.pendingMigration(database, logsIndexes) ?? expect.fail('nothing is pending');
     return {
       sql: pending.statements.map(([, , sql]) => sql),
       run: () => recording.migrate(database, pending),
@@ -80,6 +81,34 @@ describe('the entry that migrates forced tables', () => {
       const before = everything();
       expect(run()).to.match(reason);
       expect(everything()).to.deep.equal(before);
+    });
+  }
+
+  // `INDEXED BY` fails without its index, and `by_both` blocks each migration that names it.
+  const clean = (name = 'seats') => `DELETE FROM ${name} INDEXED BY by_n WHERE n < 0`;
+  const other = 'CREATE INDEX by_both ON seats (id, n)';
+  for (const [what, schema, sql] of [
+    ['drops it later', '', `${clean()}; DROP INDEX by_n`],
+    ['leaves its removal to the schema', '', clean()],
+    ['rebuilds its table', '', `${clean()}; ${rebuilt().replace(checked, '')}`],
+    ['takes the name of another index', `; ${other}`, `${clean()}; ${other}`],
+    ['drops the column of another index', '', `${clean()}; ALTER TABLE seats DROP "x"`],
+    [
+      'drops that column from a renamed table',
+      '',
+      `ALTER TABLE seats RENAME TO s; ${clean('s')}; ALTER TABLE s DROP COLUMN x; ALTER TABLE s RENAME TO seats`,
+    ],
+  ] as const) {
+    it(`keeps an index for a migration that ${what}`, async () => {
+      const dropsColumn = what.includes('column');
+      await begin(build(`${table('seats')}; CREATE INDEX by_n ON seats (n)`));
+      if (dropsColumn) database.exec('ALTER TABLE seats ADD x');
+      database.exec(`CREATE INDEX by_both ON seats (n, ${dropsColumn ? 'x' : 'id'})`);
+      const { run } = await start(build(table('seats') + schema, [sql]), true);
+      expect(run()).to.equal(null);
+      const indexes = "SELECT sql FROM sqlite_schema WHERE name LIKE 'by%'";
+      expect(database.all(indexes)).to.deep.equal(schema === '' ? [] : [{ sql: other }]);
+      expect(database.all('SELECT id FROM seats')).to.have.length(4);
     });
   }
 

@@ -14,6 +14,7 @@ import {
   tablesMadeBy,
 } from '../../sql/schema.js';
 import { catalogOf } from '../../sql/statement-effects.js';
+import { blocksMigration } from './blocking-index.js';
 import { pendingStatements } from './plan.js';
 import {
   type ForcedProgress,
@@ -123,7 +124,10 @@ export class LoggedMigrations {
     const kept = [...wanted].flatMap(([meaning, sql]) => (there.has(meaning) ? sql : []));
     if (statements.length === 0 && kept.length === there.size && kept.length === wanted.size)
       return null;
-    return { ...migration, indexes: kept.join('\n;') };
+    const leaving = [...there].flatMap(([meaning, sql]) =>
+      wanted.has(meaning) || statements.length === 0 || blocksMigration(sql, statements) ? [] : sql,
+    );
+    return { ...migration, indexes: [...kept, ...leaving].join('\n;') };
   }
 
   /** Returns the versions whose migrations had another text when these data ran them. */
