@@ -17,6 +17,7 @@ import { type UnjudgedUpdate, UpdateBodies } from './execution/update-bodies.js'
 import { UpdateRunner } from './execution/update-runner.js';
 import { type Supervision, Supervisor } from './limits/supervisor.js';
 import type { ScopeHost, ScopeServer } from './scopes/scope-server.js';
+import type { DroppedAfter } from './recorded/dropped-writes.js';
 import { type Tried, tryForced } from './recorded/try-forced.js';
 import type { Stamp } from '../timestamp/stamp.js';
 
@@ -29,6 +30,8 @@ export interface EngineInit<Db extends StateDatabase> {
   readonly supervision?: Supervision | undefined;
   /** Gets the values of a done update whose names this build has dropped. @default they are listed with the failed updates */
   readonly onDropped?: (body: UpdateBody, writes: string) => void;
+  /** @default every update arrives after the drops */
+  readonly droppedAfter?: DroppedAfter | undefined;
   /** @default the indexes of scopes stay in memory, and nothing is logged */
   readonly scopeHost?: ScopeHost | undefined;
 }
@@ -47,7 +50,15 @@ export class Engine<Db extends StateDatabase = StateDatabase> {
 
   /** A copy shares the supervisor of its original, because both databases share one module of SQLite. */
   constructor(
-    { service, database, problems = SILENT, supervision, scopeHost, onDropped }: EngineInit<Db>,
+    {
+      service,
+      database,
+      problems = SILENT,
+      supervision,
+      scopeHost,
+      onDropped,
+      droppedAfter,
+    }: EngineInit<Db>,
     shared?: Supervisor,
   ) {
     const onInterrupted = (): void => this.#reader.onInterrupted();
@@ -64,6 +75,7 @@ export class Engine<Db extends StateDatabase = StateDatabase> {
       problems,
       this.supervisor,
       onDropped,
+      droppedAfter,
     );
     this.#reader = new QueryReader(
       service,

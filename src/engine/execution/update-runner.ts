@@ -24,7 +24,7 @@ import { failureText } from '../../base/text/failure-text.js';
 import { isReturnedRefusal } from '../contract/returned-values.js';
 import { atWriteTime } from './timed-service.js';
 import type { Supervisor } from '../limits/supervisor.js';
-import { droppedWritesOf } from '../recorded/dropped-writes.js';
+import { type DroppedAfter, droppedWritesOf } from '../recorded/dropped-writes.js';
 import { isRecordedBy } from '../recorded/record-call.js';
 import { FailedUpdates } from './failed-updates.js';
 import type { UpdateBodies } from './update-bodies.js';
@@ -42,6 +42,7 @@ export class UpdateRunner {
   failures = 0;
   unrecordedCalls = 0;
   readonly #onDropped: (body: UpdateBody, writes: string) => void;
+  readonly #droppedAfter: DroppedAfter | undefined;
   readonly #service: Service;
   readonly #calls: CallRunner;
   readonly #database: StateDatabase;
@@ -55,7 +56,9 @@ export class UpdateRunner {
     problems: Pick<ProblemLog, 'tellFault'>,
     supervisor: Pick<Supervisor, 'limit'>,
     onDropped = (body: UpdateBody, writes: string): void => this.failed.listDropped(body, writes),
+    droppedAfter?: DroppedAfter,
   ) {
+    this.#droppedAfter = droppedAfter;
     this.#onDropped = onDropped;
     this.#supervisor = supervisor;
     this.#service = atWriteTime(service);
@@ -76,12 +79,12 @@ export class UpdateRunner {
       else this.failed.keep(body, text);
       return;
     }
-    this.#onDone(body);
+    this.#onDone(body, this.#droppedAfter);
   }
 
-  #onDone(body: UpdateBody): void {
+  #onDone(body: UpdateBody, droppedAfter?: DroppedAfter): void {
     if (!isRecorded(body) && isRecordedBy(this.#service, body.operation)) this.unrecordedCalls++;
-    const dropped = droppedWritesOf(this.#service, body);
+    const dropped = droppedWritesOf(this.#service, body, droppedAfter);
     if (dropped !== null) this.#onDropped(body, dropped);
   }
 
@@ -137,7 +140,7 @@ export class UpdateRunner {
       form.kind === 'decision'
         ? this.#replay(body, decodeDecision(form.decision))
         : this.#call(body);
-    this.#onDone(body);
+    this.#onDone(body, this.#droppedAfter);
     return result;
   }
 

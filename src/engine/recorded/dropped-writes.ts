@@ -9,11 +9,20 @@ import { firstNameOf } from '../merged/name-history.js';
 import { mergedWritesOf } from './decision.js';
 import { decodeWrites } from './format.js';
 
+/** Returns the names that were dropped only after this replica had first executed an update. */
+export type DroppedAfter = (body: UpdateBody) => readonly string[];
+
 /** Describes those values for an operator, or returns null if there are none. A removal loses no value. */
-export function droppedWritesOf({ recording }: Service, body: UpdateBody): string | null {
-  const dropped = recording?.layout.dropped;
-  const text = dropped?.length ? mergedWritesOf(body) : null;
-  if (dropped === undefined || text === null) return null;
+export function droppedWritesOf(
+  { recording }: Service,
+  body: UpdateBody,
+  droppedAfter?: DroppedAfter,
+): string | null {
+  const all = recording?.layout.dropped;
+  const text = all?.length ? mergedWritesOf(body) : null;
+  if (all === undefined || text === null) return null;
+  const later = droppedAfter?.(body) ?? [];
+  const dropped = all.filter((name) => !later.includes(name));
   const lost = orElse(() => decodeWrites(text, body.args), []).flatMap(
     ({ method, table, key, values }) => {
       if (method === 'remove' || method === 'removeAll') return [];

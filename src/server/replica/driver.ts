@@ -59,6 +59,8 @@ import { replayedBodies, Rollout } from './rollout.js';
 import { SlowOperations } from '../../engine/limits/slow-operations.js';
 import { Builds } from './state/builds.js';
 import { notedIn } from '../../engine/releases/migrations.js';
+import type { ScopeHost } from '../../engine/scopes/scope-server.js';
+import { noteDrops } from './tables/replayed-drops.js';
 import { TableReview } from './tables/table-review.js';
 import { MathWarnings } from './state/math-warnings.js';
 import { ServiceState } from './state/service-state.js';
@@ -111,6 +113,9 @@ export class ReplicaDriver {
     expectRole(state);
     const history = await recoverHistory(components, init, state, recovered.snapshot);
     const rollout = await Rollout.open(components, state, effects);
+    const saved = recovered.snapshot.valueTimestamp;
+    const droppedAfter = await noteDrops(journal, rollout.peers, state, saved);
+    await rollout.peers.review();
     const builds = new Builds(components);
     await builds.onStart(() => replayedBodies(state, effects));
     const math = new MathWarnings(components);
@@ -129,6 +134,7 @@ export class ReplicaDriver {
       history,
       reports,
       tables,
+      droppedAfter,
     };
     const driver = new ReplicaDriver(components, init, state, recovery);
     if (init.tuning.trace) driver.#replica.eventLog.note({ event: STARTED });
@@ -167,11 +173,19 @@ export class ReplicaDriver {
       onReady: () => loop.flushSoon(),
       onFailure: (error: unknown) => loop.fail(error),
     };
-    const service = new ServiceState(components.service, database, problems, limits, {
+    const scopeHost: ScopeHost = {
       newSpool: components.newSpool,
       acceptsMark: () => recovery.rollout.peers.acceptsMark,
       warn: (place, line) => problems.tell({ level: 'warn', place, words: line, line }, 'service'),
-    });
+    };
+    const service = new ServiceState(
+      components.service,
+      database,
+      problems,
+      limits,
+      scopeHost,
+      recovery.droppedAfter,
+    );
     const onEnd = (effect: EndEffect): void => void this.#end(effect);
     const loop: ReplicaContext['loop'] = new CoreLoop(scheduler, {
       step: (event) => step(state, event),

@@ -31,6 +31,8 @@ const SCHEMAS = {
   'object-columns': z.object({ version: z.number(), shapes: z.record(z.string(), z.string()) }),
   /** The tables at the latest start, those that only other builds declare, and a mark for each declaration that has run (rule N18). */
   tables: z.object({ declarations: DECLARATIONS, hidden: TABLE_FORMS, ran: listOf(z.string()) }),
+  /** The names that a start has dropped, and how far the earlier build had got in both logs (rule N4). */
+  drops: listOf(z.object({ names: listOf(z.string()), causal: listOf(count), forced: z.number() })),
   /** The scope of each table with files at the latest start. */
   'file-scopes': listOf(z.tuple([z.string(), z.string(), z.number()]).readonly()),
   /** The donor of a rebuild. Without it, a crash would turn the rebuild into a retirement (rule C6). */

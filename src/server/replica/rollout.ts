@@ -49,7 +49,7 @@ export class Rollout {
   readonly #name: Name;
   readonly #operations: ReadonlySet<string>;
 
-  /** Rejects with FatalError if the service cannot execute an update that this start would replay. */
+  /** Rejects with FatalError if the service cannot execute an update that this start would replay. Call `peers.review` afterwards. */
   static async open(
     components: ReplicaComponents,
     state: ReplicaState,
@@ -71,7 +71,6 @@ export class Rollout {
         `another release has stored ${lost}, which this build cannot store, and the log of ${name} keeps that write; ` +
           'the data are unchanged: declare that name as the other release did, or choose a new name',
       );
-    await peers.review();
     return rollout;
   }
 

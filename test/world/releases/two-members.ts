@@ -9,15 +9,17 @@ export type Stop = 'shutDown' | 'crash';
 
 const args = z.object({ table: z.string(), row: z.record(z.string(), z.json()) });
 
-/** Every migration is empty. */
-export function build(version: number, tables: TableDefinitions): Service {
+/** Only the last migration may have SQL. */
+export function build(version: number, tables: TableDefinitions, sql = ''): Service {
   const apply = (db: object, { table, row }: z.output<typeof args>): null => {
     (db as { put(table: string, row: object): void }).put(table, row);
     return null;
   };
   return defineService({
     ...{ name: 'shop', edition: 3, version, tables, queries: {} },
-    migrations: Object.fromEntries(Array.from({ length: version - 1 }, (_, at) => [at + 2, ''])),
+    migrations: Object.fromEntries(
+      Array.from({ length: version - 1 }, (_, at) => [at + 2, at + 2 === version ? sql : '']),
+    ),
     updates: {
       put: { ordering: 'causal', args, apply },
       force: { ordering: 'forced', args, apply },

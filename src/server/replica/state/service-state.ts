@@ -32,6 +32,7 @@ import { StateCopy } from '../../../engine/state-copy.js';
 import type { ProblemLog } from '../../../platform/runtime/problem-log.js';
 import { Engine } from '../../../engine/engine.js';
 import type { Supervision } from '../../../engine/limits/supervisor.js';
+import type { DroppedAfter } from '../../../engine/recorded/dropped-writes.js';
 import type { ScopeHost } from '../../../engine/scopes/scope-server.js';
 
 /** No other process reads the state, so many turns share a transaction and write each page once. */
@@ -89,6 +90,7 @@ export class ServiceState {
     problems: Pick<ProblemLog, 'tellFault'>,
     limits?: Omit<Supervision, 'onInterrupted'>,
     scopeHost?: ScopeHost,
+    droppedAfter?: DroppedAfter,
   ) {
     const supervision = limits && { ...limits, onInterrupted: () => this.#onInterrupted() };
     this.engine = this.#engine = new Engine({
@@ -97,6 +99,7 @@ export class ServiceState {
       problems,
       supervision,
       scopeHost,
+      droppedAfter,
     });
     this.#database = database;
     this.#problems = problems;
