@@ -69,7 +69,7 @@ const MAY_IMPORT = {
   'engine/service': engine(
     'environment compat contract calls csv sql merged guard spare recorded releases',
   ),
-  'engine/execution': engine('environment contract calls merged scopes guard recorded'),
+  'engine/execution': engine('environment contract calls merged scopes guard spare recorded'),
   engine: engine(''),
   services: 'base platform/ports engine zod postcode',
 

@@ -40,7 +40,7 @@ export const FILE_URL_MS = 3_600_000;
 
 /**
  * Takes `scope`, `key`, `hash` and optionally `bytes`, and returns a FileGrant, or null if no row of the scope names the
- * file. With `movesOf`, an update's id, it returns lists of a target's and its sources' ids (rule P3). With `unnamedOf`, a list of
+ * file. A replica below `latestVersion` declines if only a later build could know (rule P1). With `movesOf`, an update's id, it returns lists of a target's and its sources' ids (rule P3). With `unnamedOf`, a list of
  * hashes, it returns those that the caller's scopes do not name (rule P8).
  */
 export const FILE: OperationDescription = {

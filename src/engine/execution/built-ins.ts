@@ -14,6 +14,7 @@ import type { Arguments, QueryCall } from '../../wire/messages.js';
 import type { Service } from '../service/define.js';
 import type { FileMoves } from '../merged/file-moves.js';
 import { answerFile } from '../merged/file-query.js';
+import { hasSpareFileUnder } from '../spare/file-hashes.js';
 import type { ScopeServer } from '../scopes/scope-server.js';
 import { describeReference } from '../merged/references/declared.js';
 import { answerSql } from '../guard/read-only-sql.js';
@@ -49,7 +50,17 @@ const TABLE: Record<string, Rights & Handler> = {
   [FILE.name]: {
     ...{ kind: 'query', caller: 'user', description: FILE },
     answer: ({ service, database, fileMoves }, call, claims) =>
-      answerFile({ scopes: service.scopes, db: database, moves: fileMoves }, call, claims),
+      answerFile(
+        {
+          scopes: service.scopes,
+          db: database,
+          moves: fileMoves,
+          version: service.version,
+          hasSpareFileUnder: (prefix) => hasSpareFileUnder(database, prefix),
+        },
+        call,
+        claims,
+      ),
   },
   [SQL.name]: {
     ...{ kind: 'query', caller: 'operator', description: SQL },

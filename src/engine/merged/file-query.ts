@@ -33,6 +33,8 @@ interface Reader {
   readonly scopes: Scopes | undefined;
   readonly db: Database;
   readonly moves: FileMoves | undefined;
+  readonly version: number;
+  readonly hasSpareFileUnder: (prefix: readonly SqlValue[]) => boolean;
 }
 
 type Args = Readonly<Record<string, unknown>>;
@@ -118,12 +120,22 @@ function scopesOf(
     }));
 }
 
-function grantOf({ db, scopes }: Reader, args: Args, admit: Admit): FileGrant | null {
+/** Makes the front end ask the next replica. */
+const forLaterBuild = ({ version }: Reader): HearsayError =>
+  new HearsayError(
+    'UNAVAILABLE',
+    `version ${version} of the service cannot find the files of a later version: finish the release, then retry`,
+  );
+
+function grantOf(reader: Reader, args: Args, admit: Admit): FileGrant | null {
+  const { db, scopes } = reader;
   const { scope: name, key, bytes } = args;
+  const isBehind = Number(args['latestVersion']) > reader.version;
   const all = fileColumnsOf(scopes);
   const columns = all.filter(({ scope }) => scope.name === name);
   const scope = columns[0]?.scope;
   if (scope === undefined) {
+    if (isBehind) throw forLaterBuild(reader);
     const choice = alternatives(String(name), [...new Set(all.map((each) => each.scope.name))]);
     throw new HearsayError('INVALID', `no scope ${show(name)} has a file column; ${choice}`);
   }
@@ -134,6 +146,7 @@ function grantOf({ db, scopes }: Reader, args: Args, admit: Admit): FileGrant | 
     const grant = grantIn(db, column, { hash, bytes }, place.prefix);
     if (grant !== undefined) return grant;
   }
+  if (isBehind && reader.hasSpareFileUnder(place.prefix)) throw forLaterBuild(reader);
   return null;
 }
 

@@ -1,10 +1,12 @@
 /** Finds the files that spare values may name. No declaration says which values are files, so each value of that form keeps its file (rule N14). */
 
 import type { Database } from '../../platform/ports/database.js';
-import { PAGE_ROWS, SPARE_ROWS, spareNamesIn } from './storage.js';
+import type { RowKey } from '../merged/row-store.js';
+import { PAGE_ROWS, SPARE_ROWS, spareNamesIn, SpareRows } from './storage.js';
 
 /** A reference is JSON inside the JSON of a row's values. */
 const HASH = /"\{\\"hash\\":\\"([\da-f]{64})\\"/g;
+const REFERENCE_START = '"{\\"hash\\":';
 
 export const hasSpareNames = (db: Database): boolean => spareNamesIn(db).size > 0;
 
@@ -19,6 +21,12 @@ export function* spareFileHashes(db: Database): Generator<string[]> {
     after = last && [last.id, last.key];
   }
 }
+
+/** Whether a spare value under a prefix may name some file. The answer reveals nothing of a particular file. */
+export const hasSpareFileUnder = (db: Database, prefix: RowKey): boolean =>
+  [...spareNamesIn(db).keys()].some((table) =>
+    new SpareRows(db, table).hasTextUnder(prefix, REFERENCE_START),
+  );
 
 export const isHashSpare = (db: Database, hash: string): boolean =>
   hasSpareNames(db) &&

@@ -90,6 +90,13 @@ export class SpareRows {
     return (row ?? this.get(prefix)) !== undefined;
   }
 
+  /** Whether the stored JSON of a row has this text. The prefix may be a whole key. */
+  hasTextUnder(prefix: RowKey, text: string): boolean {
+    const sql = `SELECT 1 ${UNDER} AND instr(cells, ?) LIMIT 1`;
+    const row = this.#db.get(sql, [this.#table, ...keyRangeOf(prefix), text]);
+    return row !== undefined || JSON.stringify(this.get(prefix) ?? {}).includes(text);
+  }
+
   /** The row of a declared table needs no entry unless it has a spare value. */
   set(key: RowKey, cells: Cells, isDeclared: boolean): void {
     if (isDeclared && Object.keys(cells).length === 0) this.delete(key);

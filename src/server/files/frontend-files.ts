@@ -12,7 +12,7 @@ import type { Scope } from '../../engine/merged/scope.js';
 import type { HttpRequest } from '../../platform/ports/transport.js';
 import type { Past } from '../../timestamp/past.js';
 import { VectorTimestamp } from '../../timestamp/vector-timestamp.js';
-import type { Arguments, ClientUpdate } from '../../wire/messages.js';
+import type { Arguments, ClientUpdate, MessageOf } from '../../wire/messages.js';
 import type { ClientFile, FileReply, StoredFile } from '../../wire/messages/files.js';
 import type { Sender } from '../frontend/admission.js';
 import type { FilesHost, FilesPart } from '../frontend/files-part.js';
@@ -93,7 +93,15 @@ export class FrontendFiles implements FilesPart {
   async grant(args: Arguments, user: string, sender: Partial<Sender>): Promise<FileGrant | null> {
     const { scope, key = null, hash, bytes = null } = args;
     const own = { scope: scope ?? null, key, hash: hash ?? null, bytes };
-    return ((await this.#query(own, user, sender)) ?? null) as FileGrant | null;
+    const latestVersion = this.#host.latestVersion();
+    const { value, guarantee } = await this.#query({ ...own, latestVersion }, user, sender);
+    // The replicas that have the row may have declined, and the later replica may be behind.
+    if (value == null && guarantee !== 'fresh' && this.#host.asksSeveralVersions())
+      throw new HearsayError(
+        'UNAVAILABLE',
+        'an upgraded replica may lack the row of this file yet: try again',
+      );
+    return (value ?? null) as FileGrant | null;
   }
 
   /** Returns the id of a file whose row has moved on before its upload, or null. The caller may hold the scope. */
@@ -106,7 +114,7 @@ export class FrontendFiles implements FilesPart {
   }
 
   async #follow({ session, n, user }: ClientUpdate, sender: Sender, past?: Past): Promise<void> {
-    const found = await this.#query({ movesOf: `${session}:${n}` }, user, sender, past);
+    const { value: found } = await this.#query({ movesOf: `${session}:${n}` }, user, sender, past);
     const moves = (found as string[][]).flatMap(([target = '', ...sources]) =>
       movesOf(target, sources),
     );
@@ -119,7 +127,7 @@ export class FrontendFiles implements FilesPart {
     user: string,
     sender: Partial<Sender>,
     past?: Past,
-  ): Promise<unknown> {
+  ): Promise<MessageOf<'answered'>> {
     const { zero } = VectorTimestamp;
     const answer = await this.#host.here.ask(
       {
@@ -140,7 +148,7 @@ export class FrontendFiles implements FilesPart {
     );
     if (answer.kind === 'failed') throw new HearsayError(answer.code, answer.message);
     assert(answer.kind === 'answered', `a query was answered with ${answer.kind}`);
-    return answer.value;
+    return answer;
   }
 
   async #ifRoom(work: () => Promise<FileReply>): Promise<FileReply> {

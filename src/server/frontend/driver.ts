@@ -142,8 +142,16 @@ export class FrontendDriver {
       (this.#state.known?.configuration.members ?? []).map(
         ({ name }) => this.#state.replicas.get(name)?.zone ?? null,
       );
-    const { scheduler } = this.#parts;
-    return { scheduler, links: this.#links, here: this.here, replicasFor, zones };
+    const { scheduler, rollout } = this.#parts;
+    return {
+      ...{ scheduler, links: this.#links, here: this.here, replicasFor, zones },
+      latestVersion: () => rollout.latestVersion,
+      asksSeveralVersions: () => rollout.asksSeveralVersions,
+    };
+  }
+
+  get mayHaveFiles(): boolean {
+    return this.#parts.rollout.mayHaveFiles;
   }
 
   get reachableReplicas(): number {

@@ -15,6 +15,10 @@ export interface FilesHost {
   readonly replicasFor: (id: string) => readonly LinkId[];
   /** Returns each member's last known zone, or null. */
   readonly zones: () => readonly (string | null)[];
+  /** Returns the latest version of the service at this front end and the members. */
+  readonly latestVersion: () => number;
+  /** Whether some of the replicas that this front end asks run a later version than others. */
+  readonly asksSeveralVersions: () => boolean;
 }
 
 export interface FilesPart {

@@ -88,7 +88,10 @@ async function onFileRequest(
   request: MessageOf<'client-file' | 'stored-file'>,
 ): Promise<void> {
   try {
-    if (parts.files === undefined || (request.kind === 'client-file' && !hasFileColumn(parts)))
+    if (
+      parts.files === undefined ||
+      (request.kind === 'client-file' && !parts.rollout.mayHaveFiles)
+    )
       throw new HearsayError('INVALID', `${parts.service.name} has no file column`);
     if (request.kind === 'client-file') parts.clients.expectRate(link, parts.loop.nowMs());
     if (['erasable', 'erase'].includes(request.action) && parts.state.self.isAtBranch === true)

@@ -117,6 +117,24 @@ export class FrontendRollout {
     return this.#replicas.unableToRecord(known.configuration).length === 0;
   }
 
+  /** The latest version of the service at this front end and the members. */
+  get latestVersion(): number {
+    const others = this.#isMixed ? this.#signatures : [];
+    return Math.max(this.#own.version, ...others.map(({ version }) => version));
+  }
+
+  /** A branch's front end asks only that branch. */
+  get asksSeveralVersions(): boolean {
+    if (!this.#isMixed || isAtBranch(this.#state)) return false;
+    const releases = new Set(this.#signatures.map((each) => each.version));
+    return releases.size > 1;
+  }
+
+  /** Whether this build has a file column, or a later build may have one. */
+  get mayHaveFiles(): boolean {
+    return this.#service.recording?.fileScopes != null || this.latestVersion > this.#own.version;
+  }
+
   get hasSeveralReplicas(): boolean {
     const { known } = this.#state;
     return known === null || replicasIn(known.configuration).length > 1;

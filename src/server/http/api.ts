@@ -58,8 +58,8 @@ type Asked = Pick<HttpCall, 'request' | 'options' | 'user'>;
 export interface ApiInit extends CallInit {
   /** Without it, each request goes to the front end at once. */
   readonly waves?: Pick<Waves, 'join'>;
-  /** Answers under `/v1/files/`. Absent if the service has no file column. */
-  readonly files?: HttpService['answer'] | undefined;
+  /** Answers under `/v1/files/`. Returns null if the service has no file column. */
+  readonly files?: ((request: HttpRequest) => Promise<HttpAnswer> | null) | undefined;
 }
 
 export class Api implements HttpService {
@@ -94,7 +94,8 @@ export class Api implements HttpService {
     const { path, method, query } = request;
     const [, what = '', name = ''] = /^\/v1\/([^/]*(?:\/|$))([^/]*)$/.exec(path) ?? [];
     if (!isRoute(what)) {
-      if (this.#init.files && path.startsWith('/v1/files/')) return this.#init.files(request);
+      const file = path.startsWith('/v1/files/') && this.#init.files?.(request);
+      if (file) return file;
       const message = `there is no ${path} here; /v1/openapi.json lists all routes`;
       return errorAnswer(new HearsayError('INVALID', message), {}, 404);
     }

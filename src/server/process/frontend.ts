@@ -20,7 +20,6 @@ import { AccessWarnings } from '../frontend/access-warnings.js';
 import { FrontendDriver } from '../frontend/driver.js';
 import { httpOutside } from '../frontend/outside.js';
 import { readUserClaims } from '../../platform/access/user-claims.js';
-import { fileColumnsOf } from '../../engine/merged/file-columns.js';
 import { newSessionId } from '../../base/session-owner.js';
 import { FrontendFiles } from '../files/frontend-files.js';
 import { answerFileRequest } from '../files/http.js';
@@ -124,10 +123,8 @@ export async function runFrontend(options: FrontendOptions): Promise<Running> {
     ...components,
     service: driver.limitedService,
     frontend: driver.here,
-    files:
-      files && fileColumnsOf(service.scopes).length > 0
-        ? (request) => answerFileRequest(files(), request, options.ownFiles)
-        : undefined,
+    files: (request) =>
+      files && driver.mayHaveFiles ? answerFileRequest(files(), request, options.ownFiles) : null,
     waves: new Waves(scheduler),
   });
   const releaseLimits = runsCode ? useLimits(sinks) : null;

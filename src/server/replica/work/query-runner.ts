@@ -16,6 +16,7 @@ import type {
   QueryCall,
   RunDetails,
 } from '../../../wire/messages.js';
+import { FILE } from '../../../base/file-reference.js';
 import { declined, type ServiceState } from '../state/service-state.js';
 import { DryRuns, type DryRunsInit } from './dry-runs.js';
 import type { LongQueries } from './long-queries.js';
@@ -138,6 +139,14 @@ export class QueryRunner {
     if (query.burst !== undefined) return this.#checkBurst(read);
     const answer =
       query.wantsTables === true ? this.#answerWatched(read) : service.answer(query, basis);
+    // A replica that leaves a file to a later build still counts for the quorum read (rule P1).
+    if (
+      answer.kind === 'declined' &&
+      answer.code === 'UNAVAILABLE' &&
+      query.collect &&
+      query.operation === FILE.name
+    )
+      this.#init.links.send(link, { ...basis, kind: 'collected', requestId: query.requestId });
     this.#answers.send(link, answer);
     this.#end(link, query, answer.kind === 'answer' && answer.outcome.kind === 'value');
   }
