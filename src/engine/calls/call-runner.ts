@@ -25,7 +25,7 @@ export function runCausalCall(runner: CallRunner, body: UpdateBody): void {
     calls.expectExecutable(body);
     service.apply(database, body.operation, copyOf(withoutMark(body.args)), contextOf(body));
   });
-  service.recording?.afterCall(database, body);
+  (service.recording ?? service.following)?.afterCall(database, body);
 }
 
 /**

@@ -58,6 +58,7 @@ const ADDED_TO_RECORDING = {
   tables: new Map(),
   references: [],
   issuesOf: () => undefined,
+  sqlDigest: undefined,
 } satisfies Partial<Recording>;
 
 /** The first of these members that a service has shows its release. Later releases name themselves. */

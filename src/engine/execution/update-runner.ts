@@ -25,6 +25,7 @@ import { isReturnedRefusal } from '../contract/returned-values.js';
 import { atWriteTime } from './timed-service.js';
 import type { Supervisor } from '../limits/supervisor.js';
 import { type DroppedAfter, droppedWritesOf } from '../recorded/dropped-writes.js';
+import type { Following } from '../recorded/following.js';
 import { isRecordedBy } from '../recorded/record-call.js';
 import { FailedUpdates } from './failed-updates.js';
 import type { UpdateBodies } from './update-bodies.js';
@@ -94,12 +95,10 @@ export class UpdateRunner {
   }
 
   #apply(body: UpdateBody): void {
-    const { recording } = this.#service;
     const form = formOfBody(body);
     switch (form.kind) {
       case 'writes':
-        assert(recording !== undefined, NEEDS_EDITION_3);
-        return recording.replay(this.#database, body, form.writes);
+        return this.#replayer.replay(this.#database, body, form.writes);
       case 'call':
       case 'trial':
         return runCausalCall(this.#calls, body);
@@ -108,6 +107,12 @@ export class UpdateRunner {
       default:
         return unreachable(form);
     }
+  }
+
+  get #replayer(): Pick<Following, 'replay' | 'replayDecision'> {
+    const replayer = this.#service.recording ?? this.#service.following;
+    assert(replayer !== undefined, NEEDS_EDITION_3);
+    return replayer;
   }
 
   #redoUpToRefusal(body: UpdateBody): boolean {
@@ -173,10 +178,8 @@ export class UpdateRunner {
 
   /** The write time travels in the body, so that a service that imports release 0.6.0 uses it too. */
   #runDecision(body: UpdateBody, decision: LoggedDecision): void {
-    const { recording } = this.#service;
-    assert(recording !== undefined, NEEDS_EDITION_3);
     const writer = writerOf(body, decision[3]);
-    this.#supervisor.limit(() => recording.replayDecision(this.#database, writer, decision));
+    this.#supervisor.limit(() => this.#replayer.replayDecision(this.#database, writer, decision));
   }
 
   #refusalOf(operation: string, error: unknown): ForcedResult {

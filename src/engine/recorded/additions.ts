@@ -8,7 +8,7 @@ import { numberOf, type UpdateBody } from '../../log/record.js';
 import type { StatementDatabase } from '../../platform/ports/database.js';
 import { stampText } from '../../timestamp/stamp.js';
 import { callDigest } from '../../wire/digest.js';
-import { RecentWrites } from '../merged/recent-writes.js';
+import { RECENT_WRITES, RecentWrites } from '../merged/recent-writes.js';
 import { MergedRow } from '../merged/row.js';
 import { announce } from '../merged/write.js';
 import { numbered } from '../merged/write-schedule.js';
@@ -31,6 +31,9 @@ type Note = readonly [callDigest: string, ...additions: Addition[]];
 /** An id with another stamp is another call, as from a client that has resumed from a copy (rule A6). */
 const notesOf = (db: StatementDatabase, body: UpdateBody): RecentWrites =>
   new RecentWrites(db, NOTES, [numberOf(body), body.stamp.physicalMs, body.stamp.logical]);
+
+export const hasNotes = (db: StatementDatabase): boolean =>
+  db.get(`SELECT 1 FROM ${RECENT_WRITES} WHERE table_name = ? LIMIT 1`, [NOTES]) !== undefined;
 
 /** Notes the additions of a body whose writes have run at `stamp`. Returns false if it has none. */
 export function noteAdditions(

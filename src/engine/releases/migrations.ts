@@ -29,6 +29,7 @@ import { type LocalPart, LoggedMigrations } from './forced/logged.js';
 import { namesIn, progressIn } from './forced/progress.js';
 import type { NameHistory } from '../merged/name-history.js';
 import { floorIn, Releases } from './rollback/releases.js';
+import { sqlDigestOf, textsOf } from './texts.js';
 
 const VERBS = /^(?:create|alter|drop|insert|replace|update|delete|with) /;
 
@@ -103,6 +104,10 @@ export class Migrations {
         `a migration of ${name} may change tables and rows, not: ${statement}`,
       );
     }
+  }
+
+  get sqlDigest(): string {
+    return sqlDigestOf(textsOf(this.#steps));
   }
 
   /** Records this version in the database. */

@@ -30,7 +30,7 @@ import { SCHEMA_AS_TEXT, tablesOf } from '../sql/schema.js';
 import { StatementGuard } from '../guard/statement-guard.js';
 import { tieWarner } from '../sql/tied-rows.js';
 import { importUpdateOf } from '../recorded/import-update.js';
-import { recordingOf } from './recording.js';
+import { followingIn, recordingOf } from './recording.js';
 import { checkFileColumns, fileColumnsOf } from '../merged/file-columns.js';
 
 export type CheckedDefinition = Readonly<ReturnType<typeof derivedFrom>>;
@@ -96,19 +96,14 @@ function derivedFrom(definition: ServiceInput<Schemas, Schemas>) {
     onDatabase: (db) => expectEdition(db, name, edition.number),
     ...(scopesByName.size > 0 && { onRows: tieWarner(localQueries, merged) }),
   });
-  const recording = recordingOf(definition, {
-    tables: merged,
-    history,
-    updates,
-    guard,
-    migrations: migrations.logged,
-    fileColumns: fileColumnsOf({ byName: scopesByName }),
-  });
+  const fileColumns = fileColumnsOf({ byName: scopesByName });
+  const parts = { tables: merged, history, updates, guard, migrations, fileColumns };
+  const [recording, following] = [recordingOf(definition, parts), followingIn(definition, parts)];
   const shareable = shareableQueries(definition);
   return {
     ...{ definition, name, version, edition, limits },
     ...{ schema, merged, history, foreignKeys, migrations, visibleState, byKey },
-    ...{ queries, updates, shareable, repeated, guard, recording },
+    ...{ queries, updates, shareable, repeated, guard, recording, following },
     ...{ users, hasPlainUsers, permissions, scopesByName },
   };
 }

@@ -151,7 +151,7 @@ export function defineService(fields: ServiceFields<Schemas, Schemas>): Service 
   const checked = checkDefinition(definition);
   const { name, version, settings = {} } = definition;
   const { edition, schema, merged, migrations, byKey, repeated } = checked;
-  const { queries, updates, limits, permissions, scopesByName, recording } = checked;
+  const { queries, updates, limits, permissions, scopesByName, recording, following } = checked;
   const { allowed, declared } = checked.shareable;
   const service: Service = {
     name,
@@ -188,6 +188,7 @@ export function defineService(fields: ServiceFields<Schemas, Schemas>): Service 
     ...(scopesByName.size === 0 ? {} : { scopes: serviceScopes(checked) }),
     ...(permissions === null ? {} : { permissions: permissions.outline }),
     ...(recording && { recording }),
+    ...(following && { following }),
     limitsOf: (operation) => limits.of(operation),
     orderingOf: (operation) => updates.get(operation)?.definition.ordering,
     ...argumentMethods(checked),

@@ -23,6 +23,7 @@ import type { Scope } from '../merged/scope.js';
 import type { OperationKind } from '../contract/operations.js';
 import type { PermissionsOutline } from '../contract/permissions.js';
 import type { Sharing } from '../contract/sharing.js';
+import type { Following } from '../recorded/following.js';
 import type { Recording } from './recording.js';
 import type { ArgumentPath } from '../contract/argument-defaults.js';
 
@@ -103,6 +104,8 @@ export interface Service extends ReleasedServiceMembers {
   readonly scopes?: ServiceScopes;
   /** Absent in editions 1 and 2, whose replicas each run `apply`. @internal */
   readonly recording?: Recording;
+  /** Present in edition 2, unless an earlier release has built the service. @internal */
+  readonly following?: Following;
   /** Lists the arguments of an update that have a default, or returns null if they are unknown. @internal */
   readonly defaultsOf: (operation: string) => readonly ArgumentPath[] | null;
   /** Gives an update's arguments their names of this build, if an earlier build has sent or parsed them. @internal */

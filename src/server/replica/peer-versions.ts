@@ -24,6 +24,7 @@ import {
   type Signature,
   signatureForJoiners,
   signatureOf,
+  signatureOfBranch,
 } from '../shared/signatures/signature.js';
 import type { ReplicaComponents } from './components.js';
 import { OTHER_KEYS } from './metadata.js';
@@ -72,6 +73,8 @@ export const isRunElsewhere = async ({
 
 export class PeerVersions {
   readonly own: Signature;
+  /** Like `own`, with the writes that a branch of edition 2 can store (rule N5). */
+  readonly storing: Signature;
   /** What this replica ran before this start; null if that is unknown. */
   readonly previous: Signature | null = null;
   /** Every member and branch is known to execute marked updates (rule A24). */
@@ -103,18 +106,19 @@ export class PeerVersions {
   ) {
     const own = signatureOf(init.service);
     this.own = own;
+    this.storing = state.self.branch === undefined ? own : signatureOfBranch(init.service);
     this.#init = init;
     this.#state = state;
     this.#replicas = new MemberSignatures(own);
     if (stored !== undefined) {
-      this.previous = decodeSignature(stored.own, own);
+      this.previous = decodeSignature(stored.own, this.storing);
       this.#replicas.merge(stored.known);
       this.#followsEarlierRelease = stored.followsEarlierRelease;
       for (const bytes of stored.assumed) {
         const signature = decodeSignature(bytes, own);
         if (signature !== null) this.#assumed.set(signature.version, signature);
       }
-      if (this.previous === own) this.#storedSummary = this.#summary;
+      if (this.previous === this.storing) this.#storedSummary = this.#summary;
     } else if (state.self.boot.number > 1) {
       this.#followsEarlierRelease = true;
       this.#unsureUntilMs = init.scheduler.monotonicMs() + GREETING_MS;
@@ -226,7 +230,7 @@ export class PeerVersions {
     if (summary === this.#storedSummary) return;
     this.#storedSummary = summary;
     const stored = {
-      own: own.bytes,
+      own: this.storing.bytes,
       assumed: [...this.#assumed.values()].map(({ bytes }) => bytes),
       known: this.#replicas.list(),
       followsEarlierRelease: this.#followsEarlierRelease,

@@ -338,15 +338,24 @@ export class Rollout {
 
   /** A later version must execute whatever an earlier version has accepted, so only the reverse is checked. */
   #firstObstacle(source: Signature | null, bodies: () => UpdateBody[]): string | null {
-    const { own } = this.peers;
-    if (source === null || source === own || source.version < own.version) return null;
+    const { own, storing } = this.peers;
+    if (source === null || source === own || source === storing || source.version < own.version)
+      return null;
+    // The adoption of edition 3 migrates outside the log, so its writes may expect other tables (rule N5).
+    const hasOtherTables = storing !== own && source.sqlDigest !== storing.sqlDigest;
     for (const body of bodies()) {
+      if (body.operation === MIGRATE && own.layout === undefined)
+        return 'a change of the forced tables or their indexes';
+      if (hasOtherTables && isRecorded(body))
+        return source.sqlDigest === undefined
+          ? 'the writes of edition 3'
+          : 'the writes of edition 3 after other migrations';
       // No upgrade would help with writes of this version or an earlier one. If they misfit, they fail (rule N2).
       const writes = mergedWritesOf(body);
       const later = writes !== null && recordingVersionIn(writes) > own.version ? writes : null;
       const what = !isRecorded(body)
         ? obstacle(own, source, body)
-        : unstorableAt(own, body.args, later);
+        : unstorableAt(storing, body.args, later);
       if (what !== null) return what;
     }
     return null;
@@ -354,11 +363,14 @@ export class Rollout {
 }
 
 /** Names a logged write that the previous build has stored, and that the replay would turn into a failed update (rule N18). */
-function lostWriteIn({ previous, own }: PeerVersions, bodies: () => UpdateBody[]): string | null {
-  if (previous === null || previous === own) return null;
+function lostWriteIn(
+  { previous, storing }: PeerVersions,
+  bodies: () => UpdateBody[],
+): string | null {
+  if (previous === null || previous === storing) return null;
   for (const body of bodies()) {
     const writes = mergedWritesOf(body);
-    const part = writes && unstorableAt(own, body.args, writes);
+    const part = writes && unstorableAt(storing, body.args, writes);
     if (part && unstorableAt(previous, body.args, writes) === null) return part;
   }
   return null;

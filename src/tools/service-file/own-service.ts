@@ -39,7 +39,13 @@ const MEMBERS: Readonly<
   Record<
     Exclude<
       keyof ReleasedService,
-      'permissions' | 'sourceFiles' | 'codeDigest' | 'foundingWarning' | 'scopes' | 'recording'
+      | 'permissions'
+      | 'sourceFiles'
+      | 'codeDigest'
+      | 'foundingWarning'
+      | 'scopes'
+      | 'recording'
+      | 'following'
     >,
     string
   >

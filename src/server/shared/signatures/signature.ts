@@ -18,6 +18,7 @@ import { misfit, SCHEMA, type Schema, shortfall } from './schema.js';
 import { type ArgumentPath, lacksArgument } from '../../../engine/contract/argument-defaults.js';
 import { unstorableIn, WRITE_LAYOUT, type WriteLayout } from '../../../engine/recorded/layout.js';
 import { DECLARATIONS, type Declarations } from '../../../engine/releases/fit/declarations.js';
+import type { Following } from '../../../engine/recorded/following.js';
 import { decodeWrites } from '../../../engine/recorded/format.js';
 import { orElse } from '../../../base/or-else.js';
 import { type Arguments, copyArguments } from '../../../wire/arguments.js';
@@ -39,6 +40,8 @@ const CONTENT = z.object({
   keepsSpare: z.boolean().optional(),
   /** Releases up to 0.7.0 send none. */
   declarations: DECLARATIONS.optional(),
+  /** Releases up to 0.7.0 send none. */
+  sqlDigest: z.string().optional(),
 });
 
 type Content = z.output<typeof CONTENT>;
@@ -65,7 +68,9 @@ export interface Signature {
   readonly keepsSpare: boolean;
   /** Undefined if the process does not send them (rule N18). */
   readonly declarations: Declarations | undefined;
-  /** Omits the defaults, the declarations and `keepsSpare`, so that it is the same in every release. */
+  /** Digests the migrations that have SQL (rule N5). Undefined if the process does not send it. */
+  readonly sqlDigest: string | undefined;
+  /** Omits the defaults, the declarations, `sqlDigest` and `keepsSpare`, so that it is the same in every release. */
   readonly digest: string;
   /** Equal for equal signatures. */
   readonly fullDigest: string;
@@ -93,9 +98,16 @@ export function signatureOf(service: Service): Signature {
 /** Returns what a joiner must be able to execute. Release 0.4.0 must be able to join, and devices mark no update while it runs. */
 export const signatureForJoiners = (service: Service): Signature => describe(service, false);
 
-function describe(service: Service, mayListMark: boolean): Signature {
+/**
+ * Returns what a branch can store. In edition 2, only its journal gets this signature, because a peer would take the layout for
+ * edition 3. That layout keeps release 0.7.0 from starting on a log with recorded writes (rule N5).
+ */
+export const signatureOfBranch = (service: Service): Signature =>
+  service.following ? describe(service, true, service.following) : signatureOf(service);
+
+function describe(service: Service, mayListMark: boolean, following?: Following): Signature {
   const { version, edition, operations, permissions } = service;
-  const layout = service.recording?.layout;
+  const layout = service.recording?.layout ?? following?.layout();
   const keepsSpare = service.recording?.keepsSpare || undefined;
   const defaults = defaultsIn(service);
   const made = (argsOf: (operation: OperationDescription) => unknown): Content | null =>
@@ -111,8 +123,9 @@ function describe(service: Service, mayListMark: boolean): Signature {
     made(namesOf) ??
     made(() => ({})) ?? { version, edition, operations: [], permissions, layout, keepsSpare };
   const { descriptions, declarations } = service.declaredTables;
-  const declaring = descriptions.length > 0 && fitting({ ...content, declarations });
-  return fromContent(declaring || content);
+  const { sqlDigest } = service.recording ?? following ?? {};
+  const declaring = descriptions.length > 0 && fitting({ ...content, declarations, sqlDigest });
+  return fromContent(declaring || (fitting({ ...content, sqlDigest }) ?? content));
 }
 
 function defaultsIn({ operations, defaultsOf }: Service): Content['defaults'] {
@@ -213,6 +226,7 @@ function fromContent(content: Content, bytes?: Uint8Array): Signature {
     defaults: undefined,
     keepsSpare: undefined,
     declarations: undefined,
+    sqlDigest: undefined,
   };
   const operations = content.operations.map(({ name, ...operation }): [string, Operation] => [
     name,
@@ -229,6 +243,7 @@ function fromContent(content: Content, bytes?: Uint8Array): Signature {
     layout: content.layout,
     keepsSpare: content.keepsSpare === true,
     declarations: content.declarations,
+    sqlDigest: content.sqlDigest,
     digest: digestOf(textOf(inEveryRelease)).slice(0, DIGEST_LENGTH),
     fullDigest: digestOf(text),
     bytes: bytes ?? deflateSync(text),
