@@ -143,6 +143,9 @@ export class Replay {
     supervisor.allowWholeHeap();
     const objection = this.#engine.bodies.objectionTo(body, isForced ? 'forced' : 'causal', false);
     if (objection !== null) throw unexecutable(body, objection);
+    // Unlike a branch, a replay cannot compare the migrations of the build that has recorded the writes (rule K8).
+    if (isRecorded(body) && service.recording === undefined)
+      throw unexecutable(body, 'its recorded writes need edition 3');
     if (isForced) return this.#executeForced(update);
     this.#executeCausal(update);
     this.#stores.addCausal(body);
