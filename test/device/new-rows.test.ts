@@ -128,6 +128,7 @@ const reportsOf = (version: number, hasUrgent = version > 1): Service =>
           else db.put('photos', { ...marker, link });
           if (also === 'put') db.put('reports', { ws, id: context.id, notes: 'sold' });
           if (also === 'patch') db.patch('reports', { ws, id: 'old' }, { notes: 'seen' });
+          if (also === 'remove') db.remove('reports', { ws, id: 'old' });
         },
       },
       drop: {
@@ -654,9 +655,9 @@ describe('rows whose keys come from the time', () => {
 
   for (const [what, by, links, also, failed] of [
     ['hold back no note that marks its day with a `put`', 'day', ['', ''], 'put', []],
-    ['hold back no note whose mark has equal values', 'day', ['on', 'on'], 'put', []],
+    ['hold back no removal that marks its day', 'day', ['', ''], 'remove', []],
     ['hold back no edit that marks its day', 'day', ['', ''], 'patch', []],
-    ['list a `put` that would lose a value', 'day', ['one', 'two'], 'put', ['mark']],
+    ['list a `put` that could overwrite an edit', 'day', ['on', 'on'], 'put', ['mark']],
     ['list a `put` that is the whole update', 'day', ['', ''], '', ['mark']],
     ['list a `put` whose key stands for its call', 'second', ['', ''], 'patch', ['mark']],
   ] as const) {

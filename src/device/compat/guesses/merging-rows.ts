@@ -50,7 +50,9 @@ export class MergingRows {
         return false;
       const [own, other] = [this.#creationAt(sent, at), earlierOf(write)];
       if (!own.shown || !other?.shown || isSame(own.shown.key, other.shown.key)) return false;
-      if (!losesNoValue(own, other)) return true;
+      // A `put` would also undo the edits since the row's creation.
+      const overwrites = write.method === 'put' && Object.keys(write.values).length > 0;
+      if (overwrites || !losesNoValue(own, other)) return true;
       // A sale that ensures its day's row lives on in its own row.
       if (write.method === 'ensure' && hasOwnRow()) return false;
       // Under a finer key, each row may be the only record of its call.
