@@ -15,6 +15,7 @@ export const CODING_PAGES = [
   'coding/transactions',
   'coding/references',
   'coding/device',
+  'coding/groups',
   'coding/changes',
   'coding/permissions',
   'reference/http',
