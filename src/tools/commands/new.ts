@@ -1,14 +1,15 @@
-/** Copies a template from examples/ under a new name, and adds a package.json. */
+/** Copies a template from examples/ under a new name, or begins with the tables of a database. Adds a package.json. */
 
 import { mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join, relative, resolve } from 'node:path';
 import { FatalError, HearsayError, thrownText } from '../../base/errors.js';
 import { printable } from '../../base/text/printable.js';
-import { argument, toggle } from '../../platform/flags/options.js';
+import { argument, flag, forbid, toggle } from '../../platform/flags/options.js';
 import { show } from '../../base/text/phrases.js';
 import { services } from '../../services/registry.js';
 import { command } from '../cli/command.js';
 import { manifest, ownScriptsPolicy, PACKAGE, sourceOf } from '../cli/package.js';
+import { projectFromDatabase } from '../scaffold/from-database.js';
 
 interface Template {
   /** The folder in examples/. The project's name replaces this name in all files. */
@@ -33,6 +34,16 @@ const SERVICE: Template = {
   }),
   ignored: [],
   steps: ['npm install', 'npm test', 'npm run dev'],
+};
+
+/** Without updates, there is nothing to test yet. */
+const FROM_DATABASE: Template = {
+  ...SERVICE,
+  scripts(name) {
+    const { test: _, ...scripts } = SERVICE.scripts(name);
+    return scripts;
+  },
+  steps: ['npm install', 'npm run dev'],
 };
 
 const WORKBOX = ['workbox-core', 'workbox-precaching', 'workbox-routing', 'workbox-strategies'];
@@ -72,14 +83,27 @@ export const newCommand = command({
   options: {
     folder: argument('NAME', 'the name of the project').required(),
     app: toggle('--app', 'create a TypeScript application with a React page that loads offline'),
+    from: flag('--from FILE', "declare the tables of this SQLite file in the project's service"),
   },
 
-  run({ folder, app }, { stdout }) {
+  check: (_, given) =>
+    forbid(
+      given,
+      '--from',
+      ['--app'],
+      "create both projects, and copy the tables into the application's service",
+    ),
+
+  async run({ folder, app, from }, { stdout }) {
     const path = resolve(folder);
     const name = basename(path);
-    const template = app ? APPLICATION : SERVICE;
+    const template = app ? APPLICATION : from === undefined ? SERVICE : FROM_DATABASE;
     checkName(name, template);
-    const files = { ...exampleAs(name, template), ...projectFiles(name, path, template) };
+    const derived = from === undefined ? null : await projectFromDatabase(name, from, path);
+    const files = {
+      ...(derived?.files ?? exampleAs(name, template)),
+      ...projectFiles(name, path, template),
+    };
     try {
       mkdirSync(path, { recursive: true });
       if (readdirSync(path).length > 0) {
@@ -100,6 +124,9 @@ export const newCommand = command({
     const next = [...enter, ...template.steps.map((step) => `  ${step}`)];
     stdout.write(printable(`${name} is in ${path}. Next, run:`));
     stdout.write(`\n\n${next.map(printable).join('\n')}\n`);
+    if (derived === null) return 0;
+    const then = `${derived.summary} Review them, and then import the rows in a second terminal:`;
+    stdout.write(`\n${then}\n\n  ${printable(derived.importLine)}\n`);
     return 0;
   },
 });

@@ -1,17 +1,17 @@
 /** Reads the tables of an SQLite file, without loading the file. Views are no tables. */
 
 import { realpathSync, statSync } from 'node:fs';
-import { type ByteSource, concatenated, rangeOf } from '../../base/byte-source.js';
 import { HearsayError } from '../../base/errors.js';
 import { orElse } from '../../base/or-else.js';
 import { JSON_TEXT } from '../../engine/merged/column-kinds.js';
 import { quoted } from '../../engine/sql/schema.js';
-import { PAGE_BYTES } from '../../engine/sqlite/pages/page-file.js';
 import { openImage } from '../../engine/sqlite/pages/paged-database.js';
 import type { SqlDatabase } from '../../engine/sqlite/sql-database.js';
 import { sqliteMessage } from '../../engine/sqlite/sql-failures.js';
 import { fileBytes } from '../../platform/files/file-bytes.js';
-import { piecesOf, SQLITE_JOURNALS } from '../../server/storage/import/files.js';
+import { reasonOf } from '../../platform/files/remedies.js';
+import { piecesOf, SQLITE_JOURNALS, SQLITE_MAGIC } from '../../server/storage/import/files.js';
+import { readableImage } from '../../server/storage/import/sqlite-image.js';
 import {
   type RecoverText,
   REPLACEMENT,
@@ -19,9 +19,6 @@ import {
 } from '../../server/storage/import/sqlite-text.js';
 import type { Input, InputRow, Target } from './input.js';
 import { converted, valueOfJson } from './values.js';
-
-/** The header has 2 in these bytes in WAL mode, which a file without a journal does not need. */
-const JOURNAL_MODE = [18, 20] as const;
 
 /** Only weighs a table against text files in the progress. */
 const ROW_BYTES = 50;
@@ -34,9 +31,8 @@ export async function sqliteInputs(
   path: string,
   onEnd: (cleanUp: () => void) => void,
 ): Promise<Input[]> {
-  expectNoJournal(path);
   try {
-    const database = (await openImage(readableImage(fileBytes(path)))) as SqlDatabase;
+    const database = await openFile(path);
     onEnd(() => database.close());
     return database.all<{ name: string }>(TABLES).map(({ name }) => {
       const label = `${path}, table ${name}`;
@@ -65,6 +61,45 @@ export async function sqliteInputs(
   }
 }
 
+/** Throws HearsayError INVALID if the file is damaged or in use. */
+export async function inSqliteFile<Result>(
+  path: string,
+  use: (database: SqlDatabase) => Result,
+): Promise<Result> {
+  expectSqliteFile(path);
+  let database: SqlDatabase | undefined;
+  try {
+    return use((database = await openFile(path)));
+  } catch (cause) {
+    throw unreadable(path, cause);
+  } finally {
+    database?.close();
+  }
+}
+
+function expectSqliteFile(path: string): void {
+  let start: Uint8Array | undefined;
+  try {
+    [start] = piecesOf(path, 0, SQLITE_MAGIC.length);
+  } catch (cause) {
+    throw new HearsayError(
+      'INVALID',
+      `cannot read ${path} (${reasonOf(cause)}): name an SQLite file`,
+      { cause },
+    );
+  }
+  if (Buffer.from(start ?? []).toString('latin1') !== SQLITE_MAGIC)
+    throw new HearsayError(
+      'INVALID',
+      `${path} is not an SQLite file: load your data into one, for example with sqlite3's ".import" or ".read"`,
+    );
+}
+
+function openFile(path: string): Promise<SqlDatabase> {
+  expectNoJournal(path);
+  return openImage(readableImage(fileBytes(path))) as Promise<SqlDatabase>;
+}
+
 const unreadable = (label: string, cause: unknown): HearsayError =>
   cause instanceof HearsayError
     ? cause
@@ -83,17 +118,6 @@ function expectNoJournal(path: string): void {
         `${path} is incomplete without ${journal}: import a copy from sqlite3's ".backup" command`,
       );
   }
-}
-
-/** The reader needs whole pages of its own size, and the file's pages may be smaller. */
-function readableImage(file: ByteSource): ByteSource {
-  const [from, to] = JOURNAL_MODE;
-  return concatenated([
-    file.subarray(0, from),
-    new Uint8Array(to - from).fill(1),
-    rangeOf(file, to),
-    new Uint8Array((PAGE_BYTES - (file.length % PAGE_BYTES)) % PAGE_BYTES),
-  ]);
 }
 
 function* rowsOf(

@@ -1,18 +1,15 @@
 /** Reads a table of an SQLite file, such as an export. */
 
-import { concatenated, MemorySpool, rangeOf, type Spool } from '../../../base/byte-source.js';
+import { type Spool } from '../../../base/byte-source.js';
 import { FatalError, HearsayError } from '../../../base/errors.js';
 import { quoted } from '../../../engine/sql/schema.js';
-import { PAGE_BYTES } from '../../../engine/sqlite/pages/page-file.js';
 import { SqlDatabase } from '../../../engine/sqlite/sql-database.js';
 import type { SqlEngine } from '../../../engine/sqlite/sql-engine.js';
 import { sqliteMessage } from '../../../engine/sqlite/sql-failures.js';
 import type { ExactValue, SqlRow, SqlValue } from '../../../platform/ports/database.js';
 import { type FoundFiles, listed, SQLITE_JOURNALS, SQLITE_MAGIC } from './files.js';
+import { readableImage } from './sqlite-image.js';
 import { type RecoverText, REPLACEMENT, recoverText } from './sqlite-text.js';
-
-/** These bytes of the header are 2 in WAL mode, which a database in memory does not need. */
-const JOURNAL_MODE = [18, 20] as const;
 
 const TABLES = "SELECT name, type FROM sqlite_schema WHERE type IN ('table', 'view')";
 
@@ -20,8 +17,8 @@ interface SqliteOptions {
   readonly notice: (sentence: string) => void;
   /** Receives the names of the file's own tables. */
   readonly onTables: (tables: readonly string[]) => void;
-  /** Holds the unpacked file while it is read. @default memory */
-  readonly newSpool?: () => Spool;
+  /** Holds the unpacked file while it is read. */
+  readonly newSpool: () => Spool;
 }
 
 const aboutFile = (files: FoundFiles, file: string, what: string): string =>
@@ -52,20 +49,19 @@ export function sqliteRows(
 }
 
 /** Keeps the file open while it yields what `read` yields. Throws HearsayError INVALID if the file is missing, damaged or in use. */
-export function* fromSqliteFile<Item>(
+function* fromSqliteFile<Item>(
   engine: SqlEngine,
   files: FoundFiles,
   file: string,
   read: (database: SqlDatabase) => Iterable<Item>,
-  newSpool: () => Spool = () => new MemorySpool(),
+  newSpool: () => Spool,
 ): Generator<Item, void, undefined> {
   const wrong = (what: string) => new HearsayError('INVALID', aboutFile(files, file, what));
   const spool = newSpool();
   let database: SqlDatabase | undefined;
   try {
     for (const chunk of files.chunks(file)) spool.append(chunk);
-    const header = Buffer.from(spool.subarray(0, JOURNAL_MODE[1]));
-    if (header.toString('latin1', 0, SQLITE_MAGIC.length) !== SQLITE_MAGIC)
+    if (Buffer.from(spool.subarray(0, SQLITE_MAGIC.length)).toString('latin1') !== SQLITE_MAGIC)
       throw wrong(
         'is not an SQLite file: read CSV with source.rows, and convert a backup with "hearsay export --backup"',
       );
@@ -76,10 +72,7 @@ export function* fromSqliteFile<Item>(
       throw wrong(
         `is incomplete without ${journal}: import a copy from sqlite3's ".backup" command`,
       );
-    // The engine reads whole pages of its own size, and the file's pages may be smaller.
-    const padding = new Uint8Array(-spool.length & (PAGE_BYTES - 1));
-    const parts = [header.fill(1, ...JOURNAL_MODE), rangeOf(spool, header.length), padding];
-    database = new SqlDatabase(engine.on(concatenated(parts)), 2);
+    database = new SqlDatabase(engine.on(readableImage(spool)), 2);
     yield* read(database);
   } catch (cause) {
     if (cause instanceof HearsayError || cause instanceof FatalError) throw cause;

@@ -1,0 +1,87 @@
+/** Writes the source of a service that has planned tables. */
+
+import { printable } from '../../base/text/printable.js';
+import { listed } from '../../engine/merged/definition-check.js';
+import type { PlannedColumn } from './planned-columns.js';
+import type { PlannedTable } from './planned-tables.js';
+
+const IMPORTS = ["import { defineService } from 'hearsay';", "import { z } from 'zod';"];
+
+/** A note quotes the old database, whose text must not end the comment. */
+const comment = (note: string): string => `// ${printable(note.replace(/\s+/g, ' '))}`;
+
+const indented = (lines: readonly string[]): string[] => lines.map((line) => `  ${line}`);
+
+const block = (opening: string, lines: readonly string[], closing: string): string[] => [
+  opening,
+  ...indented(lines),
+  closing,
+];
+
+function columnLine({ name, schema, notes }: PlannedColumn): string {
+  const line = `${name}: ${printable(schema)},`;
+  return notes.length === 0 ? line : `${line} ${comment(notes.join('; '))}`;
+}
+
+function columnsField(field: string, columns: readonly PlannedColumn[]): string[] {
+  if (columns.length === 0) return [];
+  const lines = columns.map(columnLine);
+  return field === 'key' && columns.every(({ notes }) => notes.length === 0)
+    ? [`key: { ${lines.join(' ').slice(0, -1)} },`]
+    : block(`${field}: {`, lines, '},');
+}
+
+const listsField = (field: string, lists: readonly (readonly string[])[]): string[] =>
+  lists.length === 0 ? [] : [`${field}: [${lists.map(listed).join(', ')}],`];
+
+function tableLines(table: PlannedTable): string[] {
+  const references = table.references.map(
+    ({ columns, table: parent, onRemove }) =>
+      `{ columns: ${listed(columns)}, table: '${parent}', onRemove: '${onRemove}' },`,
+  );
+  const fields = [
+    ...table.notes.map(comment),
+    ...(table.unique.length === 0 ? [] : ["ordering: 'forced', // `unique` needs it"]),
+    ...columnsField('key', table.key),
+    ...columnsField('columns', table.columns),
+    ...listsField('unique', table.unique),
+    ...listsField('indexes', table.indexes),
+    ...(references.length === 0 ? [] : block('references: [', references, '],')),
+  ];
+  return block(`${table.name}: {`, fields, '},');
+}
+
+/** `others` names the views and the like, which the service lacks. */
+export function serviceText(
+  name: string,
+  file: string,
+  tables: readonly PlannedTable[],
+  others: readonly string[],
+): string {
+  const notes = [
+    `The tables of ${file}. Comments name what they do differently.`,
+    'hearsay numbers no rows, so an update that adds a row gives its key.',
+    ...others.map((other) => `Left out: ${other}`),
+  ];
+  return `${IMPORTS.join('\n')}
+
+${notes.map(comment).join('\n')}
+${block('const tables = {', tables.flatMap(tableLines), '};').join('\n')}
+
+export const service = defineService({
+  name: '${name}',
+  version: 1,
+  edition: 3,
+  tables,
+  queries: {
+    counts: {
+      about: 'The number of rows in each table',
+      args: z.object({}),
+      run: (db) =>
+        Object.fromEntries(Object.keys(tables).map((table) => [table, db.get(\`SELECT count(*) AS n FROM "\${table}"\`).n])),
+    },
+  },
+  updates: {},
+});
+`;
+}
