@@ -24,10 +24,6 @@ export const importedColumnsOf = ({ name, key, columns, description }: MergedTab
   ),
 ];
 
-/** An import brings no bytes, so its rows would refer to files that no replica has. */
-export const refusalOfFile = (column: string): string =>
-  `${column} is a file, which an import cannot carry: leave it empty, and add the file with an update`;
-
 export const importUpdateOf = (tables: MergedTables): Update =>
   ({
     about: IMPORT.about,
@@ -80,9 +76,7 @@ function checking<Result>(work: () => Result): Result {
 }
 
 function addRows(db: TableWriter, table: MergedTable, rows: readonly Fields[]): void {
-  const { name, key, columns, mayCount } = table;
-  const file = columns.find((each) => each.isFile && rows.some((row) => row[each.name] != null));
-  if (file !== undefined) throw new WrongRow(refusalOfFile(`${name}.${file.name}`));
+  const { name, key, mayCount } = table;
   for (const fields of rows) {
     const [row, counts] = mayCount ? table.withoutCounts(fields) : [fields, {}];
     // Unlike a put, this never overwrites a row that a cut-off site has created earlier.

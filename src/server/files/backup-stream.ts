@@ -5,15 +5,12 @@ import type { OnProgress } from '../../base/byte-source.js';
 import { HearsayError } from '../../base/errors.js';
 import { LIMITS } from '../../base/limits.js';
 import type { Scheduler } from '../../platform/ports/scheduler.js';
-import { pause } from '../../platform/runtime/retry.js';
 import type { FileList, LackingFile } from '../storage/backup-file.js';
 import { listNotes } from './backup.js';
 import { hashIn, sizeIn } from './file-ids.js';
+import { asValue, patiently } from './patience.js';
 import { type Ask, isErasedError, listFiles, readPiece } from './pieces.js';
 
-/** How long one request is retried. */
-const PATIENCE_MS = 20_000;
-const AGAIN_MS = 250;
 /** After so many files in a row have outlasted the patience, the other files are not tried. */
 const OUTAGE_FILES = 3;
 /** Pieces that are requested before their turn, also of later files. */
@@ -127,23 +124,3 @@ export class FileStream {
     this.#lacking.push({ id, hash: hashIn(id), state, reason });
   }
 }
-
-function asValue(error: unknown): HearsayError {
-  if (error instanceof HearsayError) return error;
-  throw error;
-}
-
-const patiently =
-  (ask: Ask, scheduler: Scheduler): Ask =>
-  async (request) => {
-    for (
-      const untilMs = scheduler.monotonicMs() + PATIENCE_MS;
-      ;
-      await pause(scheduler, AGAIN_MS)
-    ) {
-      const reply = await ask(request).catch(asValue);
-      if (!(reply instanceof HearsayError)) return reply;
-      if (!reply.retriable || reply.code === 'VERSION' || scheduler.monotonicMs() >= untilMs)
-        throw reply;
-    }
-  };

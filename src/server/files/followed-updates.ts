@@ -1,6 +1,7 @@
 /** Holds back the answer to an update until a replica has noted which files the update has moved (rule P3). */
 
 import { HearsayError } from '../../base/errors.js';
+import { IMPORT } from '../../base/import-update.js';
 import type { Scheduler } from '../../platform/ports/scheduler.js';
 import type { LinkId } from '../../platform/runtime/links.js';
 import { pause } from '../../platform/runtime/retry.js';
@@ -34,6 +35,8 @@ export class FollowedUpdates {
 
   /** A causal `apply` reads no rows, so it moves a file only if the arguments have a hash. */
   onUpdate(client: LinkId, request: ClientUpdate, sender: Sender, isForced: boolean): void {
+    // An import brings its own bytes, and must not get those of another scope.
+    if (request.operation === IMPORT.name) return;
     if (!isForced && !/[\da-f]{64}/.test(JSON.stringify(request.args))) return;
     const open = this.#open.get(client) ?? new Map<number, Call>();
     this.#open.set(client, open.set(request.requestId, [request, sender]));

@@ -74,6 +74,11 @@ export const CLUSTER: Option<ClusterChoice> = group(CLUSTER_FLAGS, (choice, give
   checkedChoice(choice, given, ['--service', '--data']),
 );
 
+/** The same for a command that may also need the file of a remote cluster's service. */
+export const CLUSTER_WITH_SERVICE: Option<ClusterChoice> = group(CLUSTER_FLAGS, (choice, given) =>
+  checkedChoice(choice, given, ['--data']),
+);
+
 const { service: _service, data: _data, ...REMOTE_FLAGS } = CLUSTER_FLAGS;
 
 /** The same for a command in which `--service` and `--data` have another meaning. */

@@ -35,6 +35,7 @@ const FOR_RUNNING_CLUSTER = {
   ),
   decimal: flag('--decimal SIGN', 'the decimal sign in CSV files: . or ,', oneOf(['.', ','])),
   dates: flag('--dates', 'the order of dates in CSV files', oneOf(['day-first', 'month-first'])),
+  files: flag('--files DIR', 'also store the files that "hearsay export --files" has written'),
   isDryRun: toggle('--dry-run', 'check the rows, and write nothing'),
   user: flag(
     '--user USER',
@@ -89,7 +90,7 @@ function fillRunningCluster(
   options: ImportOptions,
   surroundings: Surroundings,
 ): Promise<number> {
-  const { folder: path, service, table, renames = [], decimal, dates, isDryRun } = options;
+  const { folder: path, service, table, renames = [], decimal, dates, files, isDryRun } = options;
   const tables = recording?.tables;
   if (!tables?.size)
     throw usageError(
@@ -98,7 +99,7 @@ function fillRunningCluster(
   const hasToken = Boolean(options.cluster.token ?? surroundings.environment['HEARSAY_TOKEN']);
   const { user = hasToken ? '' : DEFAULT_ADMINISTRATOR } = options;
   const request = {
-    ...{ path, service: name, tables, table, renames, isDryRun },
+    ...{ path, service: name, tables, table, renames, files, isDryRun },
     notation: { ...(decimal && { decimal }), ...(dates && { dates }) },
   };
   return printAnswer(

@@ -9,7 +9,7 @@ import { lacksImport } from '../../compat/wording.js';
 import type { MergedTable } from '../../engine/merged/table.js';
 import type { SqlValue } from '../../platform/ports/database.js';
 
-export type ImportClient = Pick<PageClient, 'query' | 'update' | 'service'>;
+export type ImportClient = Pick<PageClient, 'query' | 'update' | 'service' | 'askFile'>;
 
 /** The values in one statement. Each quote in them is doubled. */
 const VALUES_LENGTH = LIMITS.argumentBytes / 4;

@@ -9,8 +9,11 @@ import type { MergedTable } from '../../engine/merged/table.js';
 import type { MergedTables } from '../../engine/merged/tables.js';
 import { openScratchDatabase } from '../../engine/sqlite/pages/scratch-database.js';
 import { pause } from '../../platform/runtime/retry.js';
+import { patiently } from '../../server/files/patience.js';
 import { showingProgress } from '../cli/notices.js';
 import type { Surroundings } from '../cli/surroundings.js';
+import { transferring } from '../cli/transfer.js';
+import { fileIdsIn, uploadFiles } from '../export/file-folder.js';
 import { batchesOf } from './batches.js';
 import { ClusterRows, type ImportClient } from './cluster-rows.js';
 import { Findings } from './findings.js';
@@ -29,6 +32,8 @@ export interface ImportRequest {
   readonly table: string | undefined;
   readonly renames: readonly Rename[];
   readonly notation: RecordOptions;
+  /** The folder with the bytes of the rows' files. */
+  readonly files: string | undefined;
   readonly isDryRun: boolean;
 }
 
@@ -49,13 +54,23 @@ export async function importRows(
   const cleanUps: (() => void)[] = [];
   try {
     const cluster = new ClusterRows(client);
+    const { files } = request;
+    const ids = files === undefined ? [] : fileIdsIn(files);
     const { tables, order } = await check(cluster, request, world, (each) => cleanUps.push(each));
     if (request.isDryRun)
       return summaryOf(tables, ({ count, present }) => count - present, ['would add', 'skip']);
+    // The files go first, so that no row shows without its bytes.
+    const stored = await transferring(null, world, async (transfer) => {
+      const ask = patiently((piece) => client.askFile(piece), world.scheduler);
+      return files === undefined
+        ? []
+        : uploadFiles(ask, ids, files, transfer.progressOf('storing files'));
+    });
     const added = await showingProgress(request.path, world.stderr, (onProgress) =>
       send(cluster, tables, order, onProgress),
     );
-    return summaryOf(tables, ({ table }) => added.get(table) ?? 0, ['added', 'skipped']);
+    const summary = summaryOf(tables, ({ table }) => added.get(table) ?? 0, ['added', 'skipped']);
+    return [summary, ...stored].join('\n');
   } finally {
     for (const cleanUp of cleanUps) cleanUp();
   }
@@ -80,7 +95,12 @@ async function check(
   onEnd(() => database.close());
   onEnd(release);
   database.begin();
-  const reader = new InputReader(database as ScratchDatabase, names, findings);
+  const reader = new InputReader(
+    database as ScratchDatabase,
+    names,
+    findings,
+    request.files !== undefined,
+  );
   const checkAll = async (onProgress: (done: number) => void): Promise<void> => {
     let restedAtMs = scheduler.monotonicMs();
     const step = async (done: number): Promise<void> => {

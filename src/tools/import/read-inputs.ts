@@ -64,8 +64,10 @@ export class InputReader {
   readonly #db: ScratchDatabase;
   readonly #names: Names;
   readonly #findings: Findings;
+  readonly #hasFiles: boolean;
 
-  constructor(db: ScratchDatabase, names: Names, findings: Findings) {
+  constructor(db: ScratchDatabase, names: Names, findings: Findings, hasFiles: boolean) {
+    this.#hasFiles = hasFiles;
     this.#db = db;
     this.#names = names;
     this.#findings = findings;
@@ -95,7 +97,7 @@ export class InputReader {
       if (unused.size < LIMITS.importUnusedColumns) unused.add(heading);
     });
     let origin: Origin = [index, 0];
-    const check = new RowCheck(table, (column, what) => {
+    const check = new RowCheck(table, this.#hasFiles, (column, what) => {
       if (!changed.has(column)) findings.notice(`${findings.placeOf(origin)}: ${what}`);
       changed.add(column);
     });

@@ -6,7 +6,7 @@ import { show } from '../../base/text/phrases.js';
 import type { Column } from '../../engine/merged/column.js';
 import { JSON_TEXT } from '../../engine/merged/column-kinds.js';
 import type { MergedTable } from '../../engine/merged/table.js';
-import { importedColumnsOf, refusalOfFile } from '../../engine/recorded/import-update.js';
+import { importedColumnsOf } from '../../engine/recorded/import-update.js';
 import type { SqlValue } from '../../platform/ports/database.js';
 import { checkArguments } from '../../wire/arguments.js';
 import { fitsOneUpdate, type Size } from './batches.js';
@@ -28,9 +28,15 @@ export class RowCheck {
   readonly #table: MergedTable;
   readonly #onChange: (column: Column, what: string) => void;
   readonly #fixedBytes: number;
+  readonly #hasFiles: boolean;
 
   /** `onChange` gets each value that a schema converts. */
-  constructor(table: MergedTable, onChange: (column: Column, what: string) => void) {
+  constructor(
+    table: MergedTable,
+    hasFiles: boolean,
+    onChange: (column: Column, what: string) => void,
+  ) {
+    this.#hasFiles = hasFiles;
     this.columns = importedColumnsOf(table);
     this.#table = table;
     this.#onChange = onChange;
@@ -66,7 +72,10 @@ export class RowCheck {
 
   #storedOf(column: Column, given: unknown): SqlValue | Unreadable {
     const { name } = column;
-    if (column.isFile && given != null) return new Unreadable(refusalOfFile(name));
+    if (column.isFile && given != null && !this.#hasFiles)
+      return new Unreadable(
+        `${name} is a file: name the folder of "hearsay export --files" in --files, or leave the column empty`,
+      );
     if (given instanceof Unreadable) return given;
     try {
       const value = column.parseRead(given);

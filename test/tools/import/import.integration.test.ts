@@ -145,7 +145,7 @@ describe('hearsay import into a running cluster', () => {
       /^bad\/people.csv, line 3: line 2 has the same key: id 3$/,
       /^bad\/people.csv, line 7: email cannot be "no"/,
       /^bad\/people.csv, line 9: id must be a number, not "x"/,
-      /^bad\/photos.csv, line 3: photo is a file, which an import cannot carry/,
+      /^bad\/photos.csv, line 3: photo is a file: name the folder of/,
       /^bad\/stores.csv has no column for manager of stores: .* --map stores.NAME=manager$/,
       /^bad\/people.csv, line 6: email must be unique, but line 2 also has email "cy@a.org"$/,
       /^bad\/people.csv, line 4: email must be unique, but another row in the cluster has/,
@@ -288,8 +288,6 @@ describe('hearsay import into a running cluster', () => {
     await start();
     const send = (name: string, ...rows: unknown[]) =>
       admin.update(IMPORT.name, { tables: [{ name, rows }] });
-    const photo = { hash: '0'.repeat(64), bytes: 1, type: 'image/png' };
-    expect(await failureOf(send('photos', { id: 1, photo }))).to.match(/^REFUSED .*is a file/);
     expect(await failureOf(send('notes', { id: 1, text: 2 }))).to.match(/^REFUSED notes.text/);
     expect(await failureOf(send('notes', 1))).to.match(/^REFUSED a row must be an object/);
     expect(await failureOf(send('other'))).to.match(/^REFUSED .* no table "other"/);

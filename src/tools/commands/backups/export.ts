@@ -1,15 +1,22 @@
 import { existsSync, readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { withProgress } from '../../../base/byte-source.js';
+import { type ByteSource, withProgress } from '../../../base/byte-source.js';
 import { HearsayError } from '../../../base/errors.js';
 import { orElse } from '../../../base/or-else.js';
 import { printable } from '../../../base/text/printable.js';
-import { argument, flag, usageError, type Values } from '../../../platform/flags/options.js';
-import { oneOf } from '../../../platform/flags/values.js';
+import {
+  argument,
+  flag,
+  forbid,
+  usageError,
+  type Values,
+} from '../../../platform/flags/options.js';
+import { oneOf, valueType } from '../../../platform/flags/values.js';
 import { cursorOfSnapshot } from '../../../wire/history/cursor.js';
 import { decodeSnapshot } from '../../../server/replica/disk/snapshot.js';
-import type { StateDatabase } from '../../../platform/ports/database.js';
-import { csvLine } from '../../../engine/csv/text.js';
+import { fileColumnsOf, namedFiles } from '../../../engine/merged/file-columns.js';
+import type { Service } from '../../../engine/service/define.js';
+import { patiently } from '../../../server/files/patience.js';
 import { exportsOf, isImportable } from '../../../services/csv/exports.js';
 import { spareReportOf } from '../../../engine/spare/summary.js';
 import { makeDirectory, writeFileAtomically } from '../../../platform/files/atomic-file.js';
@@ -25,12 +32,18 @@ import {
   writing,
 } from '../../cli/backups.js';
 import { command } from '../../cli/command.js';
-import { CLUSTER, printAnswer } from '../../cli/reach.js';
+import { CLUSTER_WITH_SERVICE, printAnswer } from '../../cli/reach.js';
 import { binaryOutputStream, type OutputStream, reportingBeside } from '../../cli/streams.js';
 import { type DiskTransfer, type Transfer, transferring } from '../../cli/transfer.js';
+import { asCsv } from '../../export/csv-file.js';
+import { downloadFiles } from '../../export/file-folder.js';
+import { type Selection, selectRows } from '../../export/selected-rows.js';
+import { loadService } from '../../service-file/own-service.js';
 
-/** Characters that are written at once. */
-const PIECE_LENGTH = 1_000_000;
+const selection = valueType('COLUMN=VALUE', (typed): Selection | undefined => {
+  const [, column, value] = /^(\w+)=(.*)$/s.exec(typed) ?? [];
+  return column === undefined || value === undefined ? undefined : { column, value };
+});
 
 const OPTIONS = {
   to: argument('FILE', 'the file to write, or - for standard output').required(),
@@ -39,14 +52,24 @@ const OPTIONS = {
     'one SQLite file, or a folder of CSV files',
     oneOf(['sqlite', 'csv']),
   ).default('sqlite'),
+  where: flag(
+    '--where COLUMN=VALUE',
+    'export only the rows with this value, such as a tenant',
+    selection,
+  ),
+  files: flag('--files DIR', "also copy the rows' files into this folder; needs --service FILE"),
   backup: flag('--backup FILE', 'export this backup or archive instead of a running cluster'),
   ...POINT_FLAGS,
-  cluster: CLUSTER,
+  cluster: CLUSTER_WITH_SERVICE,
 };
 
 type ExportOptions = Values<typeof OPTIONS>;
 
 type Exported = TakenBackup & Pick<RestorePoint, 'report'>;
+
+interface ExportedRows extends Pick<TakenBackup, 'header'> {
+  readonly database: ByteSource;
+}
 
 const cursorOf = ({ header, snapshot }: TakenBackup): string =>
   cursorOfSnapshot(header.clusterId, decodeSnapshot(snapshot).state);
@@ -54,18 +77,20 @@ const cursorOf = ({ header, snapshot }: TakenBackup): string =>
 export const exportCommand = command({
   about: "writes a service's data as an SQLite file or as CSV files",
   notes: [
-    'Files with content are never replaced. "hearsay import" can read the CSV files of movies and hungry.',
-    "Your own service's seed can read both formats.",
+    'Files with content are never replaced. "hearsay import" reads both formats into a running cluster.',
   ],
   options: OPTIONS,
 
-  check({ backup, until, leftOut }) {
+  check({ backup, until, leftOut, files, cluster }, given) {
+    forbid(given, '--files', ['--backup'], 'restore the backup, and export from that cluster');
+    if (files !== undefined && cluster.service === undefined)
+      throw usageError("--files needs the service's scopes: name its file with --service");
     if (backup === undefined && (until ?? leftOut) !== undefined)
       throw usageError('--until and --left-out need an archive: name its folder with --backup');
   },
 
   async run(options, surroundings) {
-    const { to, format, backup, cluster } = options;
+    const { to, format, where, files, backup, cluster } = options;
     const stream = binaryOutputStream(to, surroundings);
     const reporting = reportingBeside(to, surroundings);
     if (stream === null) expectFree(options);
@@ -75,7 +100,10 @@ export const exportCommand = command({
         `--format csv writes several files: name a folder, not ${stream.name}`,
       );
     }
-    const exportFrom = (load: (transfer: DiskTransfer) => Promise<Exported>): Promise<string> =>
+    const exportFrom = (
+      load: (transfer: DiskTransfer) => Promise<Exported>,
+      copyFiles?: (rows: ExportedRows, transfer: Transfer) => Promise<string[]>,
+    ): Promise<string> =>
       transferring(stream === null ? to : null, surroundings, async (transfer) => {
         const taken = await load(transfer);
         const spare = await inDatabase(
@@ -91,7 +119,17 @@ export const exportCommand = command({
         }
         // The cut of a replay is no position in the feed, so its report replaces the cursor.
         const details = taken.report ?? `cursor ${cursorOf(taken)}`;
-        return `${await write(options, stream, taken, transfer)}\n${details}`;
+        // Recent writes hold the keys of removed rows and overwritten values. An older backup also has free pages.
+        const image = liveImage(decodeSnapshot(taken.snapshot).database, INNER_TABLES);
+        const { database, lines } =
+          where === undefined
+            ? { database: image, lines: [] }
+            : await selectRows(image, where, transfer);
+        const rows = { header: taken.header, database };
+        // The files go first, because a repeat needs the export's name to be free.
+        const copied = (await copyFiles?.(rows, transfer)) ?? [];
+        const written = await write(options, stream, rows, transfer);
+        return [written, ...[...lines, ...copied].map(printable), details].join('\n');
       });
     if (backup !== undefined) {
       const wanted = { ...options, service: cluster.service };
@@ -101,11 +139,36 @@ export const exportCommand = command({
       reporting.stdout.write(`${words}\n`);
       return 0;
     }
+    const { scheduler } = surroundings;
+    const service = files === undefined ? undefined : await loadService(cluster.service ?? '');
     return printAnswer({ cluster, options: BACKUP_OPTIONS, json: false }, reporting, (client) =>
-      exportFrom((transfer) => takeBackup(client, surroundings.scheduler, transfer)),
+      exportFrom(
+        (transfer) => takeBackup(client, scheduler, transfer),
+        async (rows, transfer) => {
+          if (files === undefined || service === undefined) return [];
+          const ask = patiently((piece) => client.askFile(piece), scheduler);
+          const ids = await fileIdsOf(rows, service);
+          return downloadFiles(ask, ids, files, transfer.progressOf('downloading files'));
+        },
+      ),
     );
   },
 });
+
+/** Throws HearsayError INVALID if the rows belong to another service. */
+async function fileIdsOf({ header, database }: ExportedRows, service: Service): Promise<string[]> {
+  if (service.name !== header.service)
+    throw new HearsayError(
+      'INVALID',
+      `the cluster runs ${header.service}, not ${service.name}: name its file with --service`,
+    );
+  const columns = fileColumnsOf(service.scopes);
+  return inDatabase(
+    database,
+    () => {},
+    (state) => [...new Set([...namedFiles(state, columns)].flat())],
+  );
+}
 
 function expectFree({ to, format }: ExportOptions): void {
   if (!existsSync(to)) return;
@@ -124,12 +187,10 @@ const isEmptyFolder = (path: string): boolean =>
 async function write(
   { to, format }: ExportOptions,
   stream: OutputStream | null,
-  { header, snapshot }: TakenBackup,
+  { header, database }: ExportedRows,
   transfer: Transfer,
 ): Promise<string> {
   const { service, takenAt } = header;
-  // Recent writes hold the keys of removed rows and overwritten values. An older backup also has free pages.
-  const database = liveImage(decodeSnapshot(snapshot).database, INNER_TABLES);
   const onProgress = transfer.progressOf('writing');
   const what = `${service} as of ${takenAt}`;
   if (stream !== null) {
@@ -152,24 +213,4 @@ async function write(
     return files.map(([name]) => name);
   });
   return printable(`${to} has ${what}: ${names.join(', ')}`);
-}
-
-/** Streams the result of a query as CSV, because the text may not fit into memory. */
-function* asCsv(
-  database: StateDatabase,
-  sql: string,
-  forImport: boolean,
-): Generator<Uint8Array, void, undefined> {
-  // The join yields a row with the column names without running the query.
-  const [first = {}] = database.all(
-    `SELECT rows.* FROM (SELECT 1) LEFT JOIN (SELECT * FROM (${sql}) LIMIT 0) rows`,
-  );
-  let text = csvLine(Object.keys(first));
-  for (const row of database.walkExactly(sql)) {
-    text += csvLine(row, forImport);
-    if (text.length < PIECE_LENGTH) continue;
-    yield Buffer.from(text);
-    text = '';
-  }
-  yield Buffer.from(text);
 }
