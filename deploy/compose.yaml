@@ -10,6 +10,10 @@
 #
 #   docker compose --project-name hearsay exec -T replica-1 \
 #     sh -c 'HEARSAY_TOKEN=$(hearsay token make --user backup --role admin) hearsay backup -' > kv.hearsay
+#
+# A further cluster needs another project name and other ports. This one has 7110 to 7112, and accepts the same tokens:
+#
+#   HEARSAY_PORTS=711 docker compose --project-name south up --detach
 
 # A mount of the whole folder shows a file that was replaced by a rename. A mount of one file would keep the old one.
 x-keys: &keys
@@ -50,18 +54,18 @@ services:
   replica-1:
     <<: *replica
     # This replica founds the cluster on the first start.
-    command: --name rm-1 --advertise replica-1:7200 --client-advertise 127.0.0.1:7100 --init
-    ports: ['127.0.0.1:7100:7100']
+    command: --name rm-1 --advertise replica-1:7200 --client-advertise 127.0.0.1:${HEARSAY_PORTS:-710}0 --init
+    ports: ['127.0.0.1:${HEARSAY_PORTS:-710}0:7100']
     volumes: [*keys, 'replica-1:/data']
   replica-2:
     <<: *replica
-    command: --name rm-2 --advertise replica-2:7200 --client-advertise 127.0.0.1:7101
-    ports: ['127.0.0.1:7101:7100']
+    command: --name rm-2 --advertise replica-2:7200 --client-advertise 127.0.0.1:${HEARSAY_PORTS:-710}1
+    ports: ['127.0.0.1:${HEARSAY_PORTS:-710}1:7100']
     volumes: [*keys, 'replica-2:/data']
   replica-3:
     <<: *replica
-    command: --name rm-3 --advertise replica-3:7200 --client-advertise 127.0.0.1:7102
-    ports: ['127.0.0.1:7102:7100']
+    command: --name rm-3 --advertise replica-3:7200 --client-advertise 127.0.0.1:${HEARSAY_PORTS:-710}2
+    ports: ['127.0.0.1:${HEARSAY_PORTS:-710}2:7100']
     volumes: [*keys, 'replica-3:/data']
 
 volumes:

@@ -102,7 +102,9 @@ interface ComposeService {
   readonly healthcheck: { readonly test: string[] };
 }
 
-export const COMPOSE = parse(read('deploy/compose.yaml'), { merge: true }) as {
+const withDefaults = (text: string): string => text.replaceAll(/\$\{\w+:-(\w+)\}/g, '$1');
+
+export const COMPOSE = parse(withDefaults(read('deploy/compose.yaml')), { merge: true }) as {
   readonly services: Record<string, ComposeService>;
 };
 

@@ -30,7 +30,8 @@ const REFERENCE = [
   'metrics',
 ];
 const PAGES = [
-  ...filesIn('docs/operating', '.md'),
+  // growth.integration.test.ts follows the page that is left out.
+  ...filesIn('docs/operating', '.md').filter((page) => !page.endsWith('/growth.md')),
   ...REFERENCE.map((name) => `docs/reference/${name}.md`),
 ];
 const FRONTEND = '--frontend 10.0.0.1:7100';

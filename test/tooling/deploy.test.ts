@@ -78,6 +78,19 @@ describe('deploy/compose.yaml', () => {
   });
 });
 
+describe('deploy/nginx-tenants.conf', () => {
+  it('has every setting of nginx.conf, apart from its names and addresses', () => {
+    const settingsOf = (file: string): string[] =>
+      (read(file).match(/^ *(?!server|proxy_pass|log_format)[a-z].*;$/gm) ?? []).map((line) =>
+        line.trim(),
+      );
+    expect(settingsOf('deploy/nginx.conf')).to.include('proxy_set_header Hearsay-Public 1;');
+    expect(settingsOf('deploy/nginx-tenants.conf')).to.include.members(
+      settingsOf('deploy/nginx.conf'),
+    );
+  });
+});
+
 describe('the memory limit of a container', () => {
   const numberIn = (file: string, pattern: RegExp): number =>
     Number(pattern.exec(read(file))?.[1] ?? expect.fail(`${file} lacks ${pattern}`));
