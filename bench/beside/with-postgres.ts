@@ -17,6 +17,7 @@ export interface Stores {
   readonly data: string;
   readonly frontends: readonly string[];
   readonly nodes: PeerNodes;
+  readonly servers: Pick<Servers, 'processes'>;
   /** Takes the functions that close the benchmark's own connections. */
   readonly closers: (() => Promise<unknown>)[];
 }
@@ -36,7 +37,7 @@ export async function withPostgres(
     const cluster = await startServeCluster(join(data, 'hearsay'), 3, 'off', service);
     closers.push(() => cluster.kill());
     const nodes = await postgres.start({ folder, servers, program, password: nanoid() });
-    await measure({ cluster, data, frontends: cluster.frontends, nodes, closers });
+    await measure({ cluster, data, frontends: cluster.frontends, nodes, servers, closers });
   } finally {
     for (const close of closers.toReversed()) await close();
     rmSync(data, { recursive: true, force: true });

@@ -87,7 +87,7 @@ async function compare(sides: readonly Side[]): Promise<Table> {
 await withPostgres(SERVICE, async (stores) => {
   await fillPostgres(await postgresClient(stores));
   const ours = await sideOf(stores.cluster.processes, (number) => hearsaySession(stores, number));
-  const sides = [ours, await sideOf(stores.nodes.processes, () => postgresSession(stores))];
+  const sides = [ours, await sideOf(stores.servers.processes, () => postgresSession(stores))];
   print(await compare(sides));
   if (enduranceSeconds > 0) print(await endure(stores, ours.load, enduranceSeconds, THINK_MS));
   for (const { load, manager } of sides) await load.verify(manager);

@@ -5,6 +5,7 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSyn
 import { tmpdir } from 'node:os';
 import { delimiter, dirname, join } from 'node:path';
 import { promisify } from 'node:util';
+import { runInNewContext } from 'node:vm';
 import { expect } from 'chai';
 import { LonePostgres } from '../../bench/beside/lone-postgres.js';
 import { makeAuthority, makeCertificate } from '../../lab/processes/certificates.js';
@@ -165,7 +166,7 @@ describe(`${PAGE} (left out without nginx, jq or psql)`, () => {
       files: withFiles(),
     });
     endings.push(() => store.close());
-    new Function('store', RESEND)(store);
+    runInNewContext(RESEND, { store });
     const tickets = store.query('tickets', { tenant });
     tickets.subscribe(() => {});
     await store.outcome(await store.update('vote', { tenant, id: '1' }));
@@ -218,7 +219,7 @@ describe(`${PAGE} (left out without nginx, jq or psql)`, () => {
   it('sums the mirrors of both clusters', async () => {
     const service = await loadService(join(ROOT, 'examples/postgres-mirror/service.js'));
     const { north, south, shell } = await twoClusters({ service });
-    const postgres = await LonePostgres.start();
+    const postgres = (await LonePostgres.start()) ?? expect.fail('PostgreSQL is missing');
     endings.push(() => postgres.close());
     symlinkSync(join(ROOT, 'dist/examples/postgres-mirror/mirror.js'), at('mirror.js'));
     for (const [address, sales] of [

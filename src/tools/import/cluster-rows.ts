@@ -4,12 +4,13 @@ import { HearsayError } from '../../base/errors.js';
 import { IMPORT, type ImportArguments, type ImportResult } from '../../base/import-update.js';
 import { LIMITS } from '../../base/limits.js';
 import { runSql } from '../../client/admin/sql.js';
-import type { PageClient } from '../../client/api.js';
+import type { BackupClient, PageClient } from '../../client/api.js';
 import { lacksImport } from '../../compat/wording.js';
 import type { MergedTable } from '../../engine/merged/table.js';
 import type { SqlValue } from '../../platform/ports/database.js';
 
-export type ImportClient = Pick<PageClient, 'query' | 'update' | 'service' | 'askFile'>;
+export type ImportClient = Pick<PageClient, 'query' | 'update' | 'service'> &
+  Pick<BackupClient, 'askFile'>;
 
 /** The values in one statement. Each quote in them is doubled. */
 const VALUES_LENGTH = LIMITS.argumentBytes / 4;

@@ -7,6 +7,9 @@ import { expect } from 'chai';
 import { z } from 'zod';
 import { wholeOf } from '../../../src/base/byte-source.js';
 import { defineService } from '../../../src/engine/service/define.js';
+import type { SeedSource } from '../../../src/engine/csv/records.js';
+import type { TableWriter } from '../../../src/engine/merged/table-writer.js';
+import type { Database } from '../../../src/platform/ports/database.js';
 import { openSqlDatabase } from '../../../src/engine/sqlite/sql-database.js';
 import { prepareInitialState } from '../../../src/server/process/initial-state.js';
 
@@ -20,7 +23,7 @@ const tables = {
     unique: [['mail']],
   },
 } as const;
-type Seed = NonNullable<Parameters<typeof defineService>[0]['seed']>;
+type Seed = (db: Database & TableWriter, source: SeedSource) => void;
 
 describe('a seed', () => {
   let folder: string;
@@ -35,7 +38,7 @@ describe('a seed', () => {
       name: 'club',
       edition: 3,
       tables,
-      seed,
+      seed: seed as never,
       queries: {},
       updates: {},
     });

@@ -172,7 +172,11 @@ describe('source.records', () => {
     [z.int(), '4.00638e+12', 'has lost digits'],
     [z.number(), '4.00638E+12', 'has lost digits'],
     [z.number().catch(0), '1,234', 'may be 1.234 or 1234'],
-    [z.string().transform((text) => JSON.parse(text)), '{', 'line 2: a function of the schema'],
+    [
+      z.string().transform((text): unknown => JSON.parse(text)),
+      '{',
+      'line 2: a function of the schema',
+    ],
     [z.number(), '4,5', 'contradicts {"decimal":"."}', { decimal: '.' }],
     [z.number(), '12345678901234567890', 'would round'],
     [z.number(), '4. Mai', 'a spreadsheet turned into a date'],
