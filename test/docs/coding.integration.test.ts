@@ -1,16 +1,9 @@
 /** Follows the coding pages in one project, as a reader would. Other files follow the recipes, and the pages that need a browser. */
 
 import { expect } from 'chai';
-import { runCommand } from '../tools/cli/run-command.js';
 import { CODING_PAGES, hasPrograms, PRELUDES } from './coding-pages.js';
 import { ExampleProject } from './example-project.js';
 import { blocks, filesIn } from './pages.js';
-
-async function asAnn(line: string): Promise<string> {
-  const { status, stdout, stderr } = await runCommand(...line.split(' '), '--user', 'ann');
-  expect(status, stderr).to.equal(0);
-  return stdout;
-}
 
 describe('the code blocks of the coding pages', () => {
   let project: ExampleProject | undefined;

@@ -153,9 +153,11 @@ describe(`${PAGE} (left out without nginx, jq or psql)`, () => {
     });
     await uploadFile(acme, early, 'ofTenant', { tenant });
     await acme.close();
-    let [votes, isVoting] = [0, true];
+    let votes = 0;
+    const closing = new AbortController();
     const voting = (async () => {
-      for (; isVoting; votes++) await globex.update('vote', { tenant: 'globex', id: '1' });
+      for (; !closing.signal.aborted; votes++)
+        await globex.update('vote', { tenant: 'globex', id: '1' });
     })();
 
     const [url, options] = await access(tenant);
@@ -191,7 +193,7 @@ describe(`${PAGE} (left out without nginx, jq or psql)`, () => {
         pending.length + failed.length + (held?.unsent.length ?? 0) === 0
       );
     });
-    isVoting = false;
+    closing.abort();
     await voting;
     const moved = await connect(url, options);
     endings.push(() => moved.close());

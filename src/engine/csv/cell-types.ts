@@ -35,7 +35,7 @@ export function cellTypesOf(schema: z.core.$ZodType): CellType[] {
 }
 
 export const isWhole = (schema: z.ZodType): boolean =>
-  (schema as z.ZodNumber).format?.includes('int') === true;
+  /int/.test((schema as z.ZodNumber).format ?? '');
 
 type Reader = readonly [allowed: string, meaningsOf: CellType['meaningsOf']];
 

@@ -6,15 +6,11 @@ import { HearsayError, thrownText } from '../../base/errors.js';
 import { placeOf, show } from '../../base/text/phrases.js';
 import type { Source, SourceRow } from '../../platform/ports/source.js';
 import { isOptional } from './absent-cells.js';
+import type { RecordOptions } from './record-options.js';
 import { CsvTable } from './table.js';
 import { TypedColumn } from './typed-column.js';
 
-export interface RecordOptions {
-  /** The decimal sign, which decides what `1,234` means. @default the sign that the file's other numbers prove */
-  readonly decimal?: '.' | ',';
-  /** Decides what `03/04/2024` means. @default the order that the column's other values prove */
-  readonly dates?: 'day-first' | 'month-first';
-}
+export type { RecordOptions };
 
 /** The source that `seed` gets. */
 export interface SeedSource extends Source {

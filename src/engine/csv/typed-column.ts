@@ -7,7 +7,7 @@ import { hasFallback, isNullable, isOptional } from './absent-cells.js';
 import { type CellType, cellTypesOf, isWhole } from './cell-types.js';
 import type { Meaning, Notation } from './notations.js';
 import { lossIn, mayBeRounded } from './numbers.js';
-import type { RecordOptions } from './records.js';
+import type { RecordOptions } from './record-options.js';
 import type { CsvTable } from './table.js';
 
 /** How databases, R and spreadsheets write a missing value. In a column of text, these words are values. */

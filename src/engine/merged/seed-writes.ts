@@ -1,5 +1,6 @@
 /** Runs the writes of a `seed`, and notes those that lose data. A seed may mean them, so they lead only to warnings. */
 
+import { counted } from '../../base/text/phrases.js';
 import type { Database } from '../../platform/ports/database.js';
 import type { MergedTable } from './table.js';
 import type { MergedTables } from './tables.js';
@@ -63,7 +64,7 @@ export class SeedWrites implements ObservingSchedule {
       for (const loss of Object.keys(LOSSES) as Loss[]) {
         const { count = 0, examples = [] } = tallies?.get(loss) ?? {};
         if (count === 0) continue;
-        const writes = count === 1 ? '1 write' : `${count.toLocaleString('en-US')} writes`;
+        const writes = counted(count, 'write');
         const rest = count > examples.length ? ', and more' : '';
         yield `in seed, ${writes} to ${table.name} ${count === 1 ? 'has' : 'have'} ${LOSSES[loss]}: ${listOf(table, examples)}${rest}; ${REMEDIES[loss]}`;
       }

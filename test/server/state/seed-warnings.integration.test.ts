@@ -62,7 +62,7 @@ describe('a seed', () => {
         '{"id":"1"} (line 5 of people.csv); give each row its own key, or use db.ensure if equal rows may repeat',
     ]);
     const [many] = await warningsOf('7,a\n'.repeat(2000), putting);
-    expect(many).to.match(/^in seed, 1,999 writes .*\(line 7 of people.csv\), and more;/);
+    expect(many).to.match(/^in seed, 1999 writes .*\(line 7 of people.csv\), and more;/);
   });
 
   it('names no line if it has read all rows before it writes', async () => {
