@@ -1,7 +1,11 @@
 /** Writes the entry of `firstDefaults` that a release lacks (rule N19). */
 
+import { InvariantError } from '../../base/assert.js';
 import type { ColumnDescription } from '../merged/description.js';
 import type { StoredColumn } from '../sql/statement-effects.js';
+
+/** A column has another default. The remedy needs no version of the service. */
+export class ChangedDefault extends InvariantError {}
 
 function sourceOf(
   { isText, jsonTypes }: ColumnDescription,

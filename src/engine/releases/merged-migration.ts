@@ -3,7 +3,7 @@
  * them. Other changes are refused, because their result would depend on which writes a replica has executed so far.
  */
 
-import { assert, InvariantError } from '../../base/assert.js';
+import { assert } from '../../base/assert.js';
 import type { Database, StateDatabase } from '../../platform/ports/database.js';
 import { meaningOf, quoted } from '../sql/schema.js';
 import {
@@ -18,7 +18,7 @@ import { RECENT_WRITES, RECENT_WRITES_SCHEMA } from '../merged/recent-writes.js'
 import { listOf, MERGED_MARK } from '../merged/stored-layout.js';
 import type { MergedTable } from '../merged/table.js';
 import type { MergedTables } from '../merged/tables.js';
-import { giveFirstDefault, keepFirstDefault } from './first-defaults.js';
+import { ChangedDefault, giveFirstDefault, keepFirstDefault } from './first-defaults.js';
 import { type ColumnChange, changesOf } from './fit/compare.js';
 
 export const REBUILT = 'hearsay_rebuilt';
@@ -155,7 +155,7 @@ function expectAllowed(
   );
   if (change.kind === 'optional') return;
   if (change.kind === 'default' && column?.kind === 'value')
-    throw new InvariantError(
+    throw new ChangedDefault(
       `${table}.${column.name} has another default: ${keepFirstDefault(column, change.before)}`,
     );
   assert(

@@ -8,6 +8,7 @@ import { assert } from '../../base/assert.js';
 import { FatalError, thrownText } from '../../base/errors.js';
 import type { StateDatabase } from '../../platform/ports/database.js';
 import type { Schema, Schemas, ServiceInput } from '../contract/contract.js';
+import { ChangedDefault } from './first-defaults.js';
 import { dropFrozenDefaults } from './frozen-defaults.js';
 import { upgradeRecentWrites } from '../merged/recent-writes.js';
 import type { MergedTables } from '../merged/tables.js';
@@ -40,7 +41,10 @@ type Versions = Pick<
   readonly schema: Schema;
 };
 
-type Proposal = ({ readonly literal: string } | { readonly obstacle: string }) & {
+type Proposal = (
+  | { readonly literal: string }
+  | { readonly obstacle: string; readonly isDefault?: boolean }
+) & {
   readonly warning: string;
 };
 
@@ -224,6 +228,10 @@ export class Migrations {
           `its schema; the data are unchanged: fix the migrations, then start again${missing}\n${differences}${proposal.warning}${ifUndone}`,
       );
     }
+    if ('obstacle' in proposal && proposal.isDefault === true)
+      throw new FatalError(
+        `the service ${this.#service} does not fit these data: ${proposal.obstacle}${ifUndone}`,
+      );
     const next = Math.max(written, version) + 1;
     const entry = `${next}: ${'literal' in proposal ? proposal.literal : "'…'"}`;
     const migration =
@@ -256,7 +264,11 @@ export class Migrations {
         : { obstacle: 'hearsay cannot derive that migration', warning };
     } catch (error) {
       if (error instanceof FatalError) throw error;
-      return { obstacle: thrownText(error), warning: '' };
+      return {
+        obstacle: thrownText(error),
+        isDefault: error instanceof ChangedDefault,
+        warning: '',
+      };
     } finally {
       db.exec('ROLLBACK TO proposal; RELEASE proposal');
     }

@@ -84,6 +84,16 @@ describe('a rollback', () => {
       ).to.throw('if the stored version 2 was undone, first start version 1 here once');
   });
 
+  it('asks for no version if only a default has changed', () => {
+    const later = build({ sales: sales({ note: z.string().default('none') }), cards }, '');
+    expect(() => new Replica(database, SECOND).start(later))
+      .to.throw(
+        /^the service \w+ does not fit these data: sales.note has another default: add `firstDefaults/,
+      )
+      .with.property('message')
+      .that.does.not.match(/requires|migrations/);
+  });
+
   it('prints the entry of `firstDefaults` for another default', () => {
     const later = build({ sales: sales({ note: z.string().default('none') }), cards }, '', '');
     expect(() => new Replica(database, SECOND).start(later)).to.throw(
