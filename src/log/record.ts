@@ -50,6 +50,18 @@ export interface TrialTerms {
   readonly parsedBy?: string | undefined;
   /** The caller's own arguments, unless they equal the body's. The first replica adds this, if it is later than 0.6.0 (rule N16). */
   readonly sent?: { readonly args?: UpdateBody['args'] | undefined } | undefined;
+  /** Absent if the front end is of 0.7.0 or earlier (rule N16). */
+  readonly defaults?: FrontendDefaults | undefined;
+  /** The caller's declared claims as JSON, for the primary's own rule (rule N16). */
+  readonly claims?: string | undefined;
+}
+
+/** Shows another build which defaults the front end has filled in, and which of those it has converted. */
+export interface FrontendDefaults {
+  /** The front end's parse, unless the body has it. */
+  readonly parsed?: UpdateBody['args'] | undefined;
+  /** Its parse of the call with those defaults as given values, unless that equals the first parse. */
+  readonly reparsed?: UpdateBody['args'] | undefined;
 }
 
 /** Whether two bodies belong to one call, although two builds may have made them. */

@@ -63,7 +63,7 @@ export function formOfRequest({ made, trial: terms, toParse }: RequestFields): S
   return terms === undefined ? { kind: 'call', args, needsAt } : { kind: 'trial', args, terms };
 }
 
-/** The inverse of `formOfRequest`. Only a check carries `toParse`, and only the update itself carries `trial`. */
+/** The inverse of `formOfRequest`. Only a check carries `toParse`, and its `trial` comes from `termsOfCheck`. */
 export function fieldsOf(form: FormAtFrontend, message: 'check' | 'update'): SentFields {
   switch (form.kind) {
     case 'writes':
@@ -95,12 +95,32 @@ export const isAfterRead = (form: FormAtFrontend): boolean =>
 /** Returns the form of a forced update whose check is a quorum read, or null if such a read would add nothing. */
 export function afterQuorumRead(form: FormAtFrontend): SentForm | null {
   if (form.kind === 'writes' || form.kind === 'rejected' || isAfterRead(form)) return null;
-  const terms = {
-    calledAtMs: form.kind === 'call' ? undefined : form.terms?.calledAtMs,
-    isAfterRead: true,
-    parsedBy: form.kind === 'trial' ? form.terms.parsedBy : undefined,
-  };
+  const { calledAtMs, parsedBy, defaults, claims } = ('terms' in form && form.terms) || {};
+  const terms = { calledAtMs, isAfterRead: true, parsedBy, defaults, claims };
   return form.kind === 'unparsed' ? { ...form, terms } : { kind: 'trial', args: form.args, terms };
+}
+
+/** Returns what a check needs to parse a forced call as the primary would. A check has no stamp, and has its own claims. */
+export const termsOfCheck = (
+  { calledAtMs, parsedBy, defaults }: TrialTerms,
+  { physicalMs }: Stamp,
+): TrialTerms => ({ calledAtMs: calledAtMs ?? physicalMs, parsedBy, defaults });
+
+/** Returns the form of an update whose check has judged a replica's parse (rules A24, N16). `sent` are the caller's arguments. */
+export function withCheckedParse(
+  form: Extract<SentForm, { kind: 'trial' | 'unparsed' }>,
+  args: UpdateBody['args'],
+  sent: UpdateBody['args'],
+): SentForm {
+  if (form.terms === undefined) return { kind: 'call', args };
+  const { defaults } = form.terms;
+  const parsed = form.kind === 'trial' ? (form.args ?? sent) : defaults?.parsed;
+  const terms = {
+    ...form.terms,
+    parsedBy: undefined,
+    defaults: defaults && { ...defaults, parsed },
+  };
+  return { kind: 'trial', args, terms };
 }
 
 /** Whether replicas execute this update without service code (rule N1). */

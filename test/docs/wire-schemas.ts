@@ -63,6 +63,13 @@ const outcome = (...bare: string[]): z.ZodType =>
 const answered = z.union([
   outcome('holds', 'executed', 'long'),
   tuple(z.enum(['denied', 'missing']), longText),
+  tuple(
+    z.literal('no-parent'),
+    tuple(
+      longText,
+      z.lazy(() => issues),
+    ),
+  ),
   tuple(z.literal('postponed'), whole),
 ]);
 const caller = tuple(textOf(LIMITS.claimsBytes), z.boolean().nullable());
@@ -86,6 +93,14 @@ const change = z.union([
 const body = [stamp, text, args, text];
 const writes = textOf(LIMITS.recordedBytes).nullable();
 const made = tuple(args.nullable(), writes, z.array(whole).nullable(), stamp.nullable());
+const trial = tuple(
+  moment.nullable(),
+  flag.nullable(),
+  tuple(args.nullable()).nullish(),
+  text.nullish(),
+  tuple(args.nullable(), args.nullable()).nullish(),
+  textOf(LIMITS.claimsBytes).nullish(),
+);
 const issues = z
   .array(tuple(z.array(z.union([z.string(), z.number()])), text))
   .max(LIMITS.argumentIssues);
@@ -184,6 +199,7 @@ const NAMED: Readonly<Record<string, z.ZodType>> = {
       session.nullable(),
       made.nullish(),
       tuple(stamp, flag).nullish(),
+      trial.nullish(),
     ),
   ]),
   details: tuple(
@@ -219,12 +235,7 @@ const NAMED: Readonly<Record<string, z.ZodType>> = {
   made,
   moment,
   cause: z.enum(['missing-row', 'causal-read', 'other-ordering', 'rollout']),
-  trial: tuple(
-    moment.nullable(),
-    flag.nullable(),
-    tuple(args.nullable()).nullish(),
-    text.nullish(),
-  ),
+  trial,
   known: z.object({
     signatures: z.array(z.instanceof(Uint8Array)),
     replicas: z.array(z.object({ id: memberId })),

@@ -143,6 +143,8 @@ const trial = maybe(
       isAfterRead: fc.boolean(),
       sent: fc.record({ args: someArguments }, { requiredKeys: [] }),
       parsedBy: fc.constant('build'),
+      defaults: fc.record({ parsed: someArguments, reparsed: someArguments }, { requiredKeys: [] }),
+      claims: fc.constant('{}'),
     },
     { requiredKeys: [] },
   ),
@@ -320,6 +322,7 @@ export const MESSAGES: { readonly [Kind in MessageKind]: fc.Arbitrary<MessageOf<
   query: of('query', {
     made,
     toParse: maybe(fc.record({ stamp: aStamp, hasPeers: fc.boolean() })),
+    trial,
     requestId,
     prev: aTimestamp,
     alternative: maybe(aTimestamp),

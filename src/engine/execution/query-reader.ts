@@ -12,7 +12,8 @@ import { fileColumnsOf } from '../merged/file-columns.js';
 import { FileMoves } from '../merged/file-moves.js';
 import type { StateDatabase } from '../../platform/ports/database.js';
 import type { ProblemLog } from '../../platform/runtime/problem-log.js';
-import type { Outcome, QueryCall } from '../../wire/messages.js';
+import { ZERO_STAMP } from '../../timestamp/stamp.js';
+import type { Arguments, Outcome, QueryCall } from '../../wire/messages.js';
 import type { Json } from '../contract/contract.js';
 import type { Service } from '../service/define.js';
 import { failureText } from '../../base/text/failure-text.js';
@@ -42,7 +43,7 @@ export class QueryReader {
   readonly #database: StateDatabase;
   readonly #problems: Pick<ProblemLog, 'tellFault'>;
   readonly #supervisor: Pick<Supervisor, 'limit'>;
-  readonly #bodies: Pick<UpdateBodies, 'argumentsOfCheck' | 'argumentsOf'>;
+  readonly #bodies: Pick<UpdateBodies, 'argumentsOfCheck' | 'argumentsOf' | 'ownParse'>;
   readonly #rounded: RoundedIntegers;
 
   constructor(
@@ -50,7 +51,7 @@ export class QueryReader {
     database: StateDatabase,
     problems: Pick<ProblemLog, 'tellFault'>,
     supervisor: Pick<Supervisor, 'limit'>,
-    bodies: Pick<UpdateBodies, 'argumentsOfCheck' | 'argumentsOf'>,
+    bodies: Pick<UpdateBodies, 'argumentsOfCheck' | 'argumentsOf' | 'ownParse'>,
     scopeHost?: ScopeHost,
   ) {
     this.#service = service;
@@ -109,7 +110,7 @@ export class QueryReader {
     return { kind: 'value', value: builtIn.answer(reader, query, claims) };
   }
 
-  /** If the front end has asked for a parse, a check that holds returns the arguments to log (rule A24). */
+  /** If this replica's parse replaces the front end's, a check that holds returns it. */
   #check(
     call: QueryCall,
     id: Pick<UpdateId, 'session' | 'n'>,
@@ -117,17 +118,27 @@ export class QueryReader {
   ): Outcome {
     if (isProbe(call)) return this.#findRows(call, id);
     const { operation, user } = call;
-    const form = formOfRequest(call);
-    const toParse = form.kind === 'unparsed' && form.toParse;
-    const logged =
-      toParse &&
-      this.#bodies.argumentsOf({ ...call, ...id, stamp: toParse.stamp }, toParse.hasPeers);
+    const logged = this.#parseToLog(call, id);
     const args = logged
       ? copyArguments(withoutMark(logged))
       : this.#bodies.argumentsOfCheck(call, id);
     const refusal = this.#service.check(this.#database, operation, args, user, claims);
     if (refusal !== undefined) return { kind: 'refused', message: failureText(refusal.refused) };
     return logged ? { kind: 'value', value: logged } : this.#findRows(call, id);
+  }
+
+  /** Returns this build's parse if the front end has asked for it (rule A24), or has parsed a forced call otherwise (rule N16). */
+  #parseToLog(call: QueryCall, { session, n }: Pick<UpdateId, 'session' | 'n'>): Arguments | null {
+    const { operation, args, user } = call;
+    const form = formOfRequest(call);
+    if (form.kind === 'trial') {
+      // The terms of a check always have the time.
+      const sent = { session, n, stamp: ZERO_STAMP, operation, args, user, trial: form.terms };
+      return this.#bodies.ownParse.insteadOf(form.args ?? args, sent);
+    }
+    if (form.kind !== 'unparsed' || form.toParse === undefined) return null;
+    const { stamp, hasPeers } = form.toParse;
+    return this.#bodies.argumentsOf({ session, n, stamp, operation, args, user }, hasPeers);
   }
 
   /** The implied check of edition 3. It follows the rule, so that it shows no row to a caller without access (rule N9). */

@@ -15,19 +15,12 @@ import {
   type UpdateId,
   updatesIn,
 } from '../../log/record.js';
-import {
-  asSent,
-  formOfBody,
-  formOfRequest,
-  hasSentArguments,
-  isParsedBy,
-  withTermsOf,
-} from '../../log/update-form.js';
+import { formOfBody, formOfRequest, hasSentArguments, withTermsOf } from '../../log/update-form.js';
 import { isBuiltInUpdate } from './built-ins.js';
 import { KnownCalls } from '../calls/known-calls.js';
 import type { Service } from '../service/define.js';
 import { atPresent, atTime } from '../environment/update-time.js';
-import { appliedArguments } from '../recorded/applied-arguments.js';
+import { OwnParse } from '../recorded/own-parse.js';
 import { checkArguments, copyArguments } from '../../wire/arguments.js';
 import { bodyFrom, callDigest } from '../../wire/digest.js';
 import { RESOLUTIONS } from '../../wire/failed-updates.js';
@@ -40,15 +33,17 @@ import { MIGRATE } from '../../wire/forced-migration.js';
 
 export type UnjudgedUpdate = Omit<UpdateBody, 'digest'> &
   Pick<OfferedUpdate, 'made'> & { readonly calledAtMs?: number | undefined };
-type Ordering = 'causal' | 'forced';
+export type Ordering = 'causal' | 'forced';
 
 export class UpdateBodies {
   readonly calls: KnownCalls;
+  readonly ownParse: OwnParse;
   readonly #service: Service;
 
   constructor(service: Service) {
     this.#service = service;
     this.calls = new KnownCalls(service, (call, args) => this.#parse(call, args));
+    this.ownParse = new OwnParse(service, (call) => this.argumentsOf(call, false));
   }
 
   /** How an update is ordered; undefined when the service has no such update. */
@@ -70,28 +65,6 @@ export class UpdateBodies {
     if (call.kind === 'forward') return withTermsOf(call, body);
     const { trial, args } = call;
     return withTermsOf({ trial: trial && { ...trial, sent: body.sent ? { args } : {} } }, body);
-  }
-
-  /** Returns the arguments for this build's `apply`, whatever build has made the body (rule N16). Throws HearsayError INVALID. */
-  ownArgumentsOf(body: UpdateBody): Arguments {
-    const { codeDigest, operations } = this.#service;
-    if (!hasSentArguments(body) || isParsedBy(body, codeDigest)) return body.args;
-    const call = asSent(body);
-    const own = this.argumentsOf(call, false);
-    if (isUnchanged(own, body.args)) return own;
-    const renamed = (given: Arguments): Arguments =>
-      this.#service.withPresentNames(body.operation, given);
-    const { args, unjudged } = appliedArguments(
-      { sent: renamed(call.args), judged: renamed(body.args), own: renamed(own) },
-      (given) => this.argumentsOf({ ...call, args: given }, false),
-    );
-    // The service's rule counts as a check.
-    const hasCheck = operations.some((each) => each.name === body.operation && each.hasCheck);
-    if (unjudged === undefined || !hasCheck) return args;
-    throw new HearsayError(
-      'INVALID',
-      `it converts ${unjudged} to another value than authorize or check has judged`,
-    );
   }
 
   #loggedBodyOf(call: Parameters<UpdateBodies['bodyOf']>[0], hasPeers: boolean): UpdateBody {

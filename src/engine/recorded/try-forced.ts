@@ -25,7 +25,7 @@ export interface TrialInit {
   readonly supervisor: Supervisor;
   /** All replicas can read a decision that holds a repeated SQL text once. */
   readonly sharesTexts: boolean;
-  readonly bodies: Pick<UpdateBodies, 'ownArgumentsOf'>;
+  readonly bodies: Pick<UpdateBodies, 'ownParse'>;
   readonly problems: Pick<ProblemLog, 'tellFault'>;
 }
 
@@ -34,9 +34,9 @@ export type Tried = {
   readonly restsOnState: boolean;
 } & (
   | { readonly kind: 'done' | 'refused'; readonly decision: string }
-  /** The update must come again after a quorum read: it edits a row that is missing here, or reads a causal table. */
-  | { readonly kind: 'missing-row' | 'causal-read' }
-  /** This build's schema rejects what another build has accepted. */
+  /** The update must come again after a quorum read: it edits a row that is missing here, reads a causal table, or is judged here. */
+  | { readonly kind: 'missing-row' | 'causal-read' | 'stale-check' }
+  /** This build's schema, rule or check rejects what another build has accepted. */
   | { readonly kind: 'invalid'; readonly message: string }
 );
 
@@ -62,9 +62,8 @@ export function tryForced(
     for (const body of bodies) {
       const isAfterRead = body.trial?.isAfterRead === true;
       const tried = new TriedUpdate(trial, body, isAfterRead);
-      const message = begin(init, body, tried);
-      if (message !== null)
-        return void outcomes.push({ kind: 'invalid', message, restsOnState: false });
+      const declined = begin(init, body, tried);
+      if (declined !== null) return void outcomes.push(declined);
       tried.save();
       const { decision, ending } = tryOne(init, body, tried);
       const { restsOnState } = tried;
@@ -99,12 +98,12 @@ export function tryForced(
   ];
 }
 
-/** Sets an update's limits, and parses its arguments. Returns why they are invalid, or null. */
+/** Sets an update's limits, and parses and judges its arguments (rule N16). Returns null if `apply` may run. */
 function begin(
-  { service, supervisor, bodies }: TrialInit,
+  { service, database, supervisor, bodies, problems }: TrialInit,
   body: UpdateBody,
   tried: TriedUpdate,
-): string | null {
+): Tried | null {
   const { operation } = body;
   // A primary that is silent for longer loses its role, and the next primary would try the same update.
   supervisor.allowUpdate(
@@ -113,11 +112,18 @@ function begin(
     Math.min(service.limitsOf(operation).applyMs, LIMITS.recordingMs),
   );
   try {
-    tried.ownArguments = supervisor.limit(() => bodies.ownArgumentsOf(body));
-    return null;
+    return supervisor.limit(() => {
+      const args = bodies.ownParse.forTrial(body);
+      tried.ownArguments = args ?? body.args;
+      const isJudgedHere = args !== null && bodies.ownParse.judge(database, body, args);
+      // The primary may lack a write that the first check has seen, such as a revoked right.
+      const isStale = isJudgedHere && body.trial?.isAfterRead !== true;
+      return isStale ? { kind: 'stale-check', restsOnState: false } : null;
+    });
   } catch (error) {
-    if (error instanceof HearsayError) return error.message;
-    throw error;
+    if (error instanceof FatalError) throw error;
+    if (!(error instanceof HearsayError)) problems.tellFault(operation, error);
+    return { kind: 'invalid', message: failureText(error), restsOnState: false };
   }
 }
 

@@ -13,7 +13,7 @@ import {
   type ReadGroup,
 } from '../state.js';
 import { PROBE } from '../../base/operation-description.js';
-import { fieldsOf } from '../../log/update-form.js';
+import { fieldsOf, termsOfCheck } from '../../log/update-form.js';
 
 /**
  * The check of a retry often finds the update executed, and only a lone check learns its digest. A causal query needs no
@@ -84,6 +84,9 @@ export function callOf(call: ReadCall): QueryCall {
     ...(request.caller === undefined ? null : { caller: request.caller }),
     ...(isCheck || request.watch === undefined ? null : { wantsTables: true }),
     ...(isCheck || request.tracks === undefined ? null : { tracks: request.tracks }),
+    ...(isCheck && request.form?.kind === 'trial'
+      ? { trial: termsOfCheck(request.form.terms, request.stamp) }
+      : null),
     ...made,
   };
 }

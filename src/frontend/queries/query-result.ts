@@ -5,7 +5,13 @@ import { type ErrorCode, reasonOf } from '../../base/errors.js';
 import { asPerhapsLate } from '../../base/text/missing-row.js';
 import { traceRequest } from '../../base/followed-requests.js';
 import { epochName } from '../../base/text/screen-names.js';
-import { isAfterRead, isUnmade, type Rejection, UNPARSED } from '../../log/update-form.js';
+import {
+  isAfterRead,
+  isUnmade,
+  type Rejection,
+  UNPARSED,
+  withCheckedParse,
+} from '../../log/update-form.js';
 import type { Answer, Arguments, Outcome, RunDetails } from '../../wire/messages.js';
 import type { TrackedFailure } from '../events.js';
 import { startForced } from '../updates/on-forced.js';
@@ -117,12 +123,15 @@ function orderingAfter({ ordering }: CheckCall, { wasForced }: Answer): CheckCal
 function afterCheck(request: MadeUpdate, outcome: Outcome, answer: Answer): CheckedUpdate {
   const { digest: repeats } = answer;
   const form = formOf(request);
-  if (isAfterRead(form) && repeats === undefined) return dependingOn(request, answer);
-  if (form.kind === 'unparsed' && outcome.kind === 'value' && isUnmade(form)) {
-    const [{ terms }, args] = [form, outcome.value as Arguments];
-    return { ...request, form: terms ? { kind: 'trial', args, terms } : { kind: 'call', args } };
+  if (repeats === undefined) {
+    const isParsed =
+      outcome.kind === 'value' &&
+      (form.kind === 'trial' || (form.kind === 'unparsed' && isUnmade(form)));
+    const checked = isParsed
+      ? { ...request, form: withCheckedParse(form, outcome.value as Arguments, request.args) }
+      : request;
+    return isAfterRead(form) ? dependingOn(checked, answer) : checked;
   }
-  if (repeats === undefined) return request;
   const { digest = repeats } = request;
   if (!isUnmade(form) && digest === repeats) return { ...request, repeats };
   // A replica must not log this body, so it first fetches the executed one.

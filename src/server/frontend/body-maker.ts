@@ -5,10 +5,12 @@ import { failureText } from '../../base/text/failure-text.js';
 import { AWAITS_EDITION_3 } from '../../compat/wording.js';
 import type { Service } from '../../engine/service/define.js';
 import { isUnchanged, UpdateBodies } from '../../engine/execution/update-bodies.js';
+import { AS_PARSED, defaultsIn } from '../../engine/recorded/applied-arguments.js';
 import { callTimeOf, expectFitting, recordCall } from '../../engine/recorded/record-call.js';
 import type { Recording } from '../../engine/service/recording.js';
 import type { Recorded } from '../../engine/recorded/recording.js';
-import { formOf, type MadeUpdate } from '../../frontend/state.js';
+import { formOf, type MadeUpdate, type WithCaller } from '../../frontend/state.js';
+import type { FrontendDefaults, TrialTerms } from '../../log/record.js';
 import {
   CALL,
   type FormAtFrontend,
@@ -22,7 +24,7 @@ import type { CodeLimits } from './code-limits.js';
 import type { FrontendRollout } from './rollout.js';
 
 /** A request gets its further fields in place, because a copy of every update would cost more than its parse. */
-export type Draft = { -readonly [Key in keyof MadeUpdate]: MadeUpdate[Key] };
+export type Draft = WithCaller<{ -readonly [Key in keyof MadeUpdate]: MadeUpdate[Key] }>;
 
 export interface BodyMakerInit {
   readonly service: Service;
@@ -57,15 +59,17 @@ export class BodyMaker {
     if (!rollout.allLogMadeBodies) return UNPARSED;
     const isRecorded = isAdopted && recording.covers(operation);
     const isForced = isAdopted && service.orderingOf(operation) === 'forced';
-    const terms = isForced ? { calledAtMs: callTimeOf(request) } : undefined;
+    let parsed = request.args;
+    let defaults: FrontendDefaults | undefined = AS_PARSED;
     try {
-      const parsed = this.#parse(request);
+      parsed = this.#parse(request);
       if (isRecorded) return this.#record(recording, request, parsed);
+      if (isForced) defaults = this.#defaultsIn(request, parsed);
       if (rollout.suitsAll(request, parsed)) {
         const args = changedArguments(request, parsed);
-        if (terms !== undefined) {
+        if (isForced) {
           const parsedBy = this.#bodies.isPlain(operation) ? undefined : service.codeDigest;
-          return { kind: 'trial', args, terms: { calledAtMs: terms.calledAtMs, parsedBy } };
+          return { kind: 'trial', args, terms: termsOf(request, defaults, parsedBy) };
         }
         const mayEditRows = isAdopted && Object.keys(recording.layout.tables).length > 0;
         return { kind: 'call', args, needsAt: mayEditRows ? stamp : undefined };
@@ -76,7 +80,18 @@ export class BodyMaker {
         return rejected(request, rollout.explain(request, error));
     }
     // The replicas may run another build, which accepts the call. One of them then parses for all.
+    const terms = isForced ? termsOf(request, defaults && { ...defaults, parsed }) : undefined;
     return { kind: 'unparsed', toParse: { stamp, hasPeers: rollout.hasSeveralReplicas }, terms };
+  }
+
+  /** A schema without code converts no default. */
+  #defaultsIn(request: Draft, parsed: Arguments): FrontendDefaults | undefined {
+    if (this.#bodies.isPlain(request.operation)) return AS_PARSED;
+    return this.#init.limits.limit('schema', request, () =>
+      defaultsIn(request.args, parsed, (args) =>
+        this.#bodies.argumentsOf({ ...request, args }, false),
+      ),
+    );
   }
 
   #parse(request: Draft): Arguments {
@@ -114,6 +129,17 @@ export class BodyMaker {
     }
   }
 }
+
+const termsOf = (
+  request: Draft,
+  defaults: FrontendDefaults | undefined,
+  parsedBy?: string,
+): TrialTerms => ({
+  calledAtMs: callTimeOf(request),
+  parsedBy,
+  defaults,
+  claims: request.caller?.claims,
+});
 
 /** Returns the parsed arguments, unless they can replace those of the request. */
 function changedArguments(request: Draft, parsed: Arguments): Arguments | undefined {

@@ -210,7 +210,8 @@ describe('a trial', () => {
       ),
     ];
     const body = bodyOf(0, 'call');
-    const check = { ...body, precondition: body, made: { needsAt: body.stamp } };
+    const { operation, args, user } = body;
+    const check = { operation, args, user, precondition: body, made: { needsAt: body.stamp } };
     expect(engine.read(check)).to.have.property('message').that.includes("ordering: 'forced'");
     engine.apply(body);
     expect(outcomesOf([names])).to.deep.equal([['ann']]);

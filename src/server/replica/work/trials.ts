@@ -66,5 +66,8 @@ function outcomeOf(
     case 'causal-read':
       // These words make a front end of 0.6.0 add the quorum read too.
       return { code: 'UNAVAILABLE', message: PRIMARY_LACKS_ROW, cause: tried.kind };
+    case 'stale-check':
+      // After `causal-read`, every later call of the operation would begin with a quorum read.
+      return { code: 'UNAVAILABLE', message: PRIMARY_LACKS_ROW, cause: 'missing-row' };
   }
 }

@@ -1,0 +1,84 @@
+/** Lets each build judge and apply its own parse of a forced call, whatever build the front end has (rule N16). */
+
+import type { Claims } from '../../base/claims.js';
+import { HearsayError } from '../../base/errors.js';
+import { isSame } from '../../base/json/same-values.js';
+import type { UpdateBody } from '../../log/record.js';
+import { asSent, hasSentArguments, isParsedBy } from '../../log/update-form.js';
+import type { Database } from '../../platform/ports/database.js';
+import { copyArguments } from '../../wire/arguments.js';
+import type { Arguments } from '../../wire/messages.js';
+import { withoutMark } from '../../wire/random-mark.js';
+import type { Service } from '../service/define.js';
+import { appliedArguments, disputedIn } from './applied-arguments.js';
+
+type Call = Omit<UpdateBody, 'digest'>;
+/** Throws HearsayError INVALID. */
+type Parse = (call: Call) => Arguments;
+
+export class OwnParse {
+  readonly #service: Service;
+  readonly #parse: Parse;
+
+  constructor(service: Service, parse: Parse) {
+    this.#service = service;
+    this.#parse = parse;
+  }
+
+  /** Returns this build's parse of a call as it was sent, or null if that equals `other`. Throws HearsayError INVALID. */
+  insteadOf(other: Arguments, call: Call): Arguments | null {
+    const service = this.#service;
+    if (isParsedBy(call, service.codeDigest)) return null;
+    const { operation, args: sent, trial } = call;
+    const own = this.#parse(call);
+    const parsed = trial?.defaults?.parsed ?? other;
+    if (parsed === other && isSame(own, other)) return null;
+    const renamed = (args: Arguments): Arguments => service.withPresentNames(operation, args);
+    const applied = appliedArguments(
+      { sent: renamed(sent), parsed: renamed(parsed), own: renamed(own) },
+      trial?.defaults && renamed(trial.defaults.reparsed ?? parsed),
+      (args) => this.#parse({ ...call, args }),
+    );
+    return isSame(applied, renamed(other)) ? null : service.withNamesOf(operation, sent, applied);
+  }
+
+  /** Returns the arguments for the primary's `apply`, or null if the body has them. Throws HearsayError INVALID. */
+  forTrial(body: UpdateBody): Arguments | null {
+    return hasSentArguments(body) ? this.insteadOf(body.args, asSent(body)) : null;
+  }
+
+  /**
+   * Runs the rule and the check on the result of `forTrial`, and returns whether it has run any. Throws HearsayError if they
+   * refuse, and what they throw.
+   */
+  judge(db: Database, body: UpdateBody, args: Arguments): boolean {
+    const service = this.#service;
+    const { operation, user, trial } = body;
+    // The service's rule counts as a check.
+    if (!service.operations.some((each) => each.name === operation && each.hasCheck)) return false;
+    if (service.permissions !== undefined && trial?.claims === undefined) {
+      this.#expectUndisputed(body, args);
+      return false;
+    }
+    const claims = trial?.claims === undefined ? undefined : (JSON.parse(trial.claims) as Claims);
+    const refusal = service.check(db, operation, copyArguments(withoutMark(args)), user, claims);
+    if (refusal !== undefined) throw new HearsayError('REFUSED', refusal.refused);
+    return true;
+  }
+
+  /** Release 0.7.0 passes no claims on, so the rule cannot run again. */
+  #expectUndisputed(body: UpdateBody, own: Arguments): void {
+    const renamed = (args: Arguments): Arguments =>
+      this.#service.withPresentNames(body.operation, args);
+    const name = disputedIn({
+      sent: renamed(asSent(body).args),
+      parsed: renamed(body.args),
+      own: renamed(own),
+    });
+    if (name !== undefined)
+      throw new HearsayError(
+        'INVALID',
+        `it converts ${name} to another value than authorize has judged`,
+      );
+  }
+}
