@@ -15,7 +15,14 @@ import {
   type MembershipChange,
   replicasIn,
 } from '../../src/log/membership.js';
-import { numberOf, type TravellingRecord } from '../../src/log/record.js';
+import {
+  isAlias,
+  numberOf,
+  type TravellingRecord,
+  type UpdateBody,
+  updatesIn,
+} from '../../src/log/record.js';
+import { isRecorded } from '../../src/log/update-form.js';
 import { type Ballot, isLater } from '../../src/timestamp/ballot.js';
 import type { VectorTimestamp } from '../../src/timestamp/vector-timestamp.js';
 import {
@@ -55,6 +62,8 @@ export class InvariantBook {
     dropped: 0,
   };
   readonly names = new Names();
+  /** The operations that some log holds as a call, without writes or a decision. */
+  readonly loggedCalls = new Set<string>();
   /** The forced order. Entry `seq` is at index `seq - 1`. */
   readonly committed: Committed[] = [];
   /** Committed configurations, and the cuts that activated them, by epoch. */
@@ -95,7 +104,12 @@ export class InvariantBook {
         this.#recordsByUpdate.set(update, [...this.recordsOf(update), { origin, seq, prev }]);
       }
     }
+    if (!isAlias(record)) for (const body of updatesIn(record.body)) this.#noteForm(body);
     return this.names.addRecord(record);
+  }
+
+  #noteForm(body: UpdateBody): void {
+    if (!isRecorded(body)) this.loggedCalls.add(body.operation);
   }
 
   recordsOf(update: string): readonly StoredRecord[] {
@@ -241,6 +255,7 @@ export class InvariantBook {
   /** I21: the disk of `member` has stored `entry`. */
   storeEntry(entry: ForcedEntry, member: MemberId): Violation {
     this.#holders.add(nameOfEntry(entry), member);
+    if (entry.kind === 'update') this.#noteForm(entry.body);
     return this.names.addEntry(entry);
   }
 

@@ -1,6 +1,6 @@
 /** Requests that would be answered as they are; tests of hostile input change one thing in them. */
 
-import type { SessionId } from '../../src/base/ids.js';
+import type { Name, SessionId } from '../../src/base/ids.js';
 import { VectorTimestamp } from '../../src/timestamp/vector-timestamp.js';
 import type { ClientQuery, ClientUpdate, Query, Update } from '../../src/wire/messages.js';
 
@@ -55,5 +55,5 @@ export const replicaQuery = (requestId: number): Query => ({
 export const replicaUpdate = (requestId: number, change: Partial<Update> = {}): Update => {
   const { session, n, answered, stamp, prev, operation, args, user, timeoutMs } = newUpdate();
   const body = { session, n, answered, stamp, prev, operation, args, user, timeoutMs };
-  return { kind: 'update', requestId, ...body, holders: [], ...change };
+  return { kind: 'update', requestId, ...body, holders: ['rm-1' as Name], ...change };
 };

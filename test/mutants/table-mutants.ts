@@ -105,9 +105,9 @@ export const TABLE_MUTANTS: readonly Mutant[] = [
       wrap<typeof schedule>('src/engine/merged/write-schedule.ts', {
         ForcedWrites: (ForcedWrites) =>
           class extends ForcedWrites {
-            override run(...[db, stamp]: Parameters<schedule.ForcedWrites['run']>): void {
+            override run(...[db, stamp]: Parameters<schedule.ForcedWrites['run']>) {
               db.run("DELETE FROM hearsay_writes WHERE table_name = 'hearsay_forced'");
-              super.run(db, stamp);
+              return super.run(db, stamp);
             }
           },
       }),

@@ -6,6 +6,7 @@
 import type { Name, SessionId } from '../../src/base/ids.js';
 import { foundedCluster, UNKNOWN_CLUSTER } from '../../src/server/shared/handshake.js';
 import type { Connection, Transport } from '../../src/platform/ports/transport.js';
+import { isBuiltInUpdate } from '../../src/engine/execution/built-ins.js';
 import type { Service } from '../../src/engine/service/define.js';
 import { VectorTimestamp } from '../../src/timestamp/vector-timestamp.js';
 import { decodeFrame, encodeFrames, PROTOCOL_VERSIONS } from '../../src/wire/codec.js';
@@ -41,6 +42,7 @@ export class RawFrontend {
   readonly received: Message[] = [];
   readonly #connection: Connection;
   readonly #asked = new Map<number, (answer: FinalAnswer) => void>();
+  readonly #service: Service;
   readonly #wallMs: number;
   #nextRequestId = 1;
 
@@ -68,12 +70,18 @@ export class RawFrontend {
       },
     ]);
     if (frame !== undefined) connection.send(frame);
-    return new RawFrontend(connection, await replicaHello, wallMs);
+    return new RawFrontend(connection, await replicaHello, service, wallMs);
   }
 
-  private constructor(connection: Connection, hello: ReplicaHello, wallMs: number) {
+  private constructor(
+    connection: Connection,
+    hello: ReplicaHello,
+    service: Service,
+    wallMs: number,
+  ) {
     this.#connection = connection;
     this.hello = hello;
+    this.#service = service;
     this.#wallMs = wallMs;
     connection.accepted();
     connection.onFrame = (frame) => this.#onFrame(frame);
@@ -85,6 +93,7 @@ export class RawFrontend {
     args: Arguments,
     fields: Partial<Update> & Pick<Update, 'session'>,
   ): Promise<FinalAnswer> {
+    const isForced = isBuiltInUpdate(operation) || this.#service.orderingOf(operation) === 'forced';
     return this.#ask((requestId) => ({
       kind: 'update',
       requestId,
@@ -96,7 +105,7 @@ export class RawFrontend {
       args,
       user: '',
       timeoutMs: 10_000,
-      holders: [this.hello.name],
+      holders: isForced ? [] : [this.hello.name],
       ...fields,
     }));
   }

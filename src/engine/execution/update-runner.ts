@@ -179,7 +179,9 @@ export class UpdateRunner {
   /** The write time travels in the body, so that a service that imports release 0.6.0 uses it too. */
   #runDecision(body: UpdateBody, decision: LoggedDecision): void {
     const writer = writerOf(body, decision[3]);
-    this.#supervisor.limit(() => this.#replayer.replayDecision(this.#database, writer, decision));
+    this.#supervisor.limit(() =>
+      this.#replayer.replayDecision(this.#database, writer, decision, body),
+    );
   }
 
   #refusalOf(operation: string, error: unknown): ForcedResult {

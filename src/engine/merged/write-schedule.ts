@@ -16,6 +16,12 @@ export interface ObservingSchedule {
   add(run: Write, write: MergedWrite): void;
 }
 
+/** The stamp of an update's writes, and the number of the first. */
+export interface FirstWrite {
+  readonly stamp: string;
+  readonly number: number;
+}
+
 /** Enough for the writes that share one update's stamp. */
 const NUMBER_DIGITS = 5;
 
@@ -55,15 +61,18 @@ export class ForcedWrites implements WriteSchedule {
   /**
    * Runs the writes at the update's stamp, or directly after the last forced write if that is later. So forced writes
    * merge in their total order (rule B4). The entry may expire, because every later update is above the horizon.
+   * Returns where the writes begin, or null if there are none.
    */
-  run(db: Database, updateStamp: string): void {
-    if (this.isEmpty) return;
+  run(db: Database, updateStamp: string): FirstWrite | null {
+    if (this.isEmpty) return null;
     const entry = new RecentWrites(db, LAST_FORCED, []);
     const [lastStamp = '', lastNumber = ''] = entry.last('put').split(' ');
     const isLatest = updateStamp > lastStamp;
     const stamp = isLatest ? updateStamp : lastStamp;
-    let count = isLatest ? 0 : Number.parseInt(lastNumber, 36) + 1;
+    const number = isLatest ? 0 : Number.parseInt(lastNumber, 36) + 1;
+    let count = number;
     for (const write of this.#writes) write(numbered(stamp, count++));
     entry.advanceOnlyPut(numbered(stamp, count - 1));
+    return { stamp, number };
   }
 }

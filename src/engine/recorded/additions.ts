@@ -1,17 +1,18 @@
 /**
- * Counts the additions of only one body of a call (rule N3). Each body with additions leaves a note among the recent
+ * Counts the additions of only one body of a call, in either log (rules N3, N13). Each body with additions leaves a note among the recent
  * writes, so snapshots and backups have the note, and it expires with the additions. The result follows from the set of
  * notes alone, and so from no order of arrival.
  */
 
 import { numberOf, type UpdateBody } from '../../log/record.js';
+import { formOfBody } from '../../log/update-form.js';
 import type { StatementDatabase } from '../../platform/ports/database.js';
 import { stampText } from '../../timestamp/stamp.js';
 import { callDigest } from '../../wire/digest.js';
 import { RECENT_WRITES, RecentWrites } from '../merged/recent-writes.js';
 import { MergedRow } from '../merged/row.js';
 import { announce } from '../merged/write.js';
-import { numbered } from '../merged/write-schedule.js';
+import { type FirstWrite, numbered } from '../merged/write-schedule.js';
 import type { LoggedWrite } from './format.js';
 import type { SpareWrites } from '../spare/spare-writes.js';
 
@@ -25,7 +26,7 @@ type Addition = readonly [
   amounts: LoggedWrite['values'],
 ];
 
-/** `callDigest` is the digest that the body would have without its writes. */
+/** `callDigest` is the digest that the body would have without its writes. It is empty for a decision, which has that digest itself. */
 type Note = readonly [callDigest: string, ...additions: Addition[]];
 
 /** An id with another stamp is another call, as from a client that has resumed from a copy (rule A6). */
@@ -35,18 +36,18 @@ const notesOf = (db: StatementDatabase, body: UpdateBody): RecentWrites =>
 export const hasNotes = (db: StatementDatabase): boolean =>
   db.get(`SELECT 1 FROM ${RECENT_WRITES} WHERE table_name = ? LIMIT 1`, [NOTES]) !== undefined;
 
-/** Notes the additions of a body whose writes have run at `stamp`. Returns false if it has none. */
+/** Notes the additions of a body whose writes have run. Returns false if it has none. */
 export function noteAdditions(
   db: StatementDatabase,
   body: UpdateBody,
-  stamp: string,
+  { stamp, number }: FirstWrite,
   writes: readonly LoggedWrite[],
 ): boolean {
   const additions: Addition[] = [];
   for (const [position, { method, table, key, values }] of writes.entries())
-    if (method === 'add') additions.push([position, table, key, values]);
+    if (method === 'add') additions.push([number + position, table, key, values]);
   if (additions.length === 0) return false;
-  const note: Note = [callDigest(body), ...additions];
+  const note: Note = [formOfBody(body).kind === 'decision' ? '' : callDigest(body), ...additions];
   notesOf(db, body).append(stamp, 'add', '', JSON.stringify(note));
   return true;
 }

@@ -24,7 +24,7 @@ export function followingOf(
   return {
     sqlDigest,
     layout: () => writes().layout,
-    replayDecision: (db, body, decision) => writes().replayDecision(db, body, decision),
+    replayDecision: (...logged) => writes().replayDecision(...logged),
 
     replay(db, body, text) {
       mayHaveNotes.set(db, true);

@@ -9,7 +9,11 @@ import { LIMITS } from '../../base/limits.js';
 import { failureText } from '../../base/text/failure-text.js';
 import { queryMsWithin } from '../../base/service-limits.js';
 import { clusterSupports, supports } from '../../compat/capabilities.js';
-import { madeBodyOf, type UnjudgedUpdate } from '../../engine/execution/update-bodies.js';
+import {
+  madeBodyOf,
+  type Ordering,
+  type UnjudgedUpdate,
+} from '../../engine/execution/update-bodies.js';
 import type { UpdateBody } from '../../log/record.js';
 import { formOfBody, formOfRequest, hasSentArguments, withTermsOf } from '../../log/update-form.js';
 import type { Objection, Offer } from '../../replica/interface/events.js';
@@ -214,10 +218,9 @@ export class Admission implements DriverPart {
             callDigestOf: callDigest,
           }
         : this.#offerOf(link, first);
-    // The front end has found an executed update in one of the logs, and only a causal update has holders.
-    const own = this.#orderingOf(offer.body);
-    const ordering =
-      request.repeats === undefined ? own : request.holders.length > 0 ? 'causal' : 'forced';
+    // The front end chooses the log, and only a causal update has holders.
+    const ordering = request.holders.length > 0 ? 'causal' : 'forced';
+    const isDisputed = ordering !== this.#orderingOf(offer.body);
     loop.handle({
       kind: 'update',
       link,
@@ -227,8 +230,20 @@ export class Admission implements DriverPart {
       nowMs,
       mayBeStored: request.isStored === true || !this.#marksStoredUpdates(link),
       ...offer,
-      ...(ordering !== own && { objection: otherOrdering(offer.body) }),
+      ...(isDisputed && { objection: this.#objectionToOrdering(link, offer.body, ordering) }),
     });
+  }
+
+  /**
+   * Declines a new update that this build orders otherwise than its front end (rules I, N13). In the causal log, a forced
+   * update would be a call that no later build can execute.
+   */
+  #objectionToOrdering(link: LinkId, body: UpdateBody, ordering: Ordering): Objection {
+    const { state, init } = this.#context;
+    if ((knownOrderingOf(state, body) ?? ordering) !== ordering) return otherOrdering(body);
+    const sender = this.#init.rollout.peers.at(link)?.name;
+    const cause = `${body.operation} is a ${ordering} update at the front end ${sender}, but not at ${init.name}`;
+    return { code: 'VERSION', message: failureText(`${cause}; finish the release, then retry`) };
   }
 
   #mayBeRetry(request: Update, { code }: HearsayError): boolean {
@@ -237,7 +252,7 @@ export class Admission implements DriverPart {
   }
 
   /** A retry may name an operation that this build has lost. */
-  #orderingOf(body: UpdateBody): 'causal' | 'forced' {
+  #orderingOf(body: UpdateBody): Ordering {
     const { service, state } = this.#context;
     if (formOfBody(body).kind === 'writes') return 'causal';
     return (
@@ -278,6 +293,7 @@ export class Admission implements DriverPart {
     return orOverrun(
       () =>
         rollout.permissionObjectionTo(link, body) ??
+        rollout.objectionToLoggedCall(link, body) ??
         rollout.objectionTo(body) ??
         rollout.editionObjectionTo(body, this.#context.service) ??
         (rollout.needsTrial(body)

@@ -24,6 +24,7 @@ import {
   missingPermission,
   obstacle,
   type OperationUse,
+  recordsInstead,
   type Signature,
   unstorableAt,
 } from '../shared/signatures/signature.js';
@@ -179,6 +180,19 @@ export class Rollout {
       code: 'VERSION',
       message: failureText(`${cause}; upgrade ${sender.name}, then retry`),
     };
+  }
+
+  /** Objects if a member would run an `apply` that its build has meant to be recorded (rule I). */
+  objectionToLoggedCall(link: LinkId, body: UpdateBody): Objection | undefined {
+    const { peers } = this;
+    const sender = peers.areMixed && !isRecorded(body) ? peers.at(link)?.signature : null;
+    if (sender == null) return undefined;
+    const unable = peers.members.filter(({ signature }) =>
+      recordsInstead(signature, sender, body.operation),
+    );
+    if (unable.length === 0) return undefined;
+    const cause = `not every member can execute ${asLoggedCall(body)} yet`;
+    return { code: 'VERSION', message: `${cause}; ${upgradeRemedy(unable)}` };
   }
 
   /** While members run different editions, tries the update, and objects if the editions would execute it differently. */
@@ -354,13 +368,16 @@ export class Rollout {
       const writes = mergedWritesOf(body);
       const later = writes !== null && recordingVersionIn(writes) > own.version ? writes : null;
       const what = !isRecorded(body)
-        ? obstacle(own, source, body)
+        ? (obstacle(own, source, body) ??
+          (recordsInstead(own, source, body.operation) ? asLoggedCall(body) : null))
         : unstorableAt(storing, body.args, later);
       if (what !== null) return what;
     }
     return null;
   }
 }
+
+const asLoggedCall = ({ operation }: OperationUse): string => `${operation} as a logged call`;
 
 /** Names a logged write that the previous build has stored, and that the replay would turn into a failed update (rule N18). */
 function lostWriteIn(

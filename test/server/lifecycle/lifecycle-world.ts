@@ -240,7 +240,7 @@ export class LifecycleWorld {
       ...{ kind: 'update', requestId, session: session as SessionId, n: 1 },
       ...{ answered: 0, prev: VectorTimestamp.zero, operation, args, user: '' },
       stamp: { physicalMs, logical: 0 },
-      ...{ timeoutMs: 10_000, holders: [machine.name as Name] },
+      ...{ timeoutMs: 10_000, holders: isForced ? [] : [machine.name as Name] },
     });
     await this.ask(machine, make, isForced ? 'forced-answered' : 'acknowledged');
   }

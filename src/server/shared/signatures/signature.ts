@@ -42,6 +42,8 @@ const CONTENT = z.object({
   declarations: DECLARATIONS.optional(),
   /** Releases up to 0.7.0 send none. */
   sqlDigest: z.string().optional(),
+  /** The causal updates that record their writes. Comes with `declarations`. */
+  recorded: z.array(z.string()).optional(),
 });
 
 type Content = z.output<typeof CONTENT>;
@@ -68,9 +70,11 @@ export interface Signature {
   readonly keepsSpare: boolean;
   /** Undefined if the process does not send them (rule N18). */
   readonly declarations: Declarations | undefined;
+  /** The causal updates that record their writes; undefined if the process does not say. */
+  readonly recorded: readonly string[] | undefined;
   /** Digests the migrations that have SQL (rule N5). Undefined if the process does not send it. */
   readonly sqlDigest: string | undefined;
-  /** Omits the defaults, the declarations, `sqlDigest` and `keepsSpare`, so that it is the same in every release. */
+  /** Omits the defaults, the declarations, `recorded`, `sqlDigest` and `keepsSpare`, so that it is the same in every release. */
   readonly digest: string;
   /** Equal for equal signatures. */
   readonly fullDigest: string;
@@ -123,8 +127,12 @@ function describe(service: Service, mayListMark: boolean, following?: Following)
     made(namesOf) ??
     made(() => ({})) ?? { version, edition, operations: [], permissions, layout, keepsSpare };
   const { descriptions, declarations } = service.declaredTables;
+  const recorded = operations
+    .flatMap(({ name }) => (service.recording?.covers(name) ? name : []))
+    .sort();
   const { sqlDigest } = service.recording ?? following ?? {};
-  const declaring = descriptions.length > 0 && fitting({ ...content, declarations, sqlDigest });
+  const declaring =
+    descriptions.length > 0 && fitting({ ...content, declarations, recorded, sqlDigest });
   return fromContent(declaring || (fitting({ ...content, sqlDigest }) ?? content));
 }
 
@@ -227,6 +235,7 @@ function fromContent(content: Content, bytes?: Uint8Array): Signature {
     keepsSpare: undefined,
     declarations: undefined,
     sqlDigest: undefined,
+    recorded: undefined,
   };
   const operations = content.operations.map(({ name, ...operation }): [string, Operation] => [
     name,
@@ -244,6 +253,7 @@ function fromContent(content: Content, bytes?: Uint8Array): Signature {
     keepsSpare: content.keepsSpare === true,
     declarations: content.declarations,
     sqlDigest: content.sqlDigest,
+    recorded: content.recorded,
     digest: digestOf(textOf(inEveryRelease)).slice(0, DIGEST_LENGTH),
     fullDigest: digestOf(text),
     bytes: bytes ?? deflateSync(text),
@@ -294,6 +304,13 @@ export function obstacle(
     return `${call.operation} with a device's random numbers`;
   return part === null ? null : `${call.operation} with ${part}`;
 }
+
+/** Whether a later version has added `logs: 'call'` to an update that `target` records. Their `apply`s then differ (rule N1). */
+export const recordsInstead = (target: Signature, later: Signature, operation: string): boolean =>
+  target.version < later.version &&
+  target.recorded?.includes(operation) === true &&
+  later.recorded?.includes(operation) === false &&
+  later.operations.get(operation)?.kind === 'causal';
 
 /** Names an argument that has a default in `target`, and that parsed arguments lack; null if there is none. */
 export function missingDefault(
