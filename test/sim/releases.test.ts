@@ -51,8 +51,34 @@ describe('the test of releases', () => {
   });
 
   it('finishes a release whose misfit rows only a late member or branch has stored', async () => {
-    for (const seed of [220, 408])
-      expect((await playReleases({ seed, edition: 3, forced: true })).violations).to.deep.equal([]);
+    const drawn = {
+      220: [
+        ['nested-default', 'forced-price', 'optional-field'],
+        ['deposit-column', 'tighter-bound', 'default-field', 'renamed-argument'],
+      ],
+      408: [
+        ['filled-column', 'forced-price', 'optional-field', 'references'],
+        ['nested-default', 'drop-column', 'default-field'],
+      ],
+    } as const;
+    for (const seed of [220, 408] as const) {
+      const { violations } = await playReleases({
+        seed,
+        edition: 3,
+        forced: true,
+        releases: drawn[seed],
+      });
+      expect(violations).to.deep.equal([]);
+    }
+  });
+
+  it('splits no replicas if keys are retried while a release changes the ordering', async () => {
+    const { violations, outcomes } = await playReleases({ seed: 2, edition: 3, forced: true });
+    expect(violations).to.deep.equal([]);
+    expect(outcomes).to.include.members([
+      'seeds with a call in both logs',
+      'seeds with a key at a front end whose ordering a member lacks',
+    ]);
   });
 
   it('plays a seed alike each time', async () => {

@@ -4,13 +4,11 @@ import type { Random } from '../../../src/base/random.js';
 import type { PreparedUpdate } from '../../../src/client/api.js';
 import type { ClientHost } from '../hosts/client-host.js';
 import type { World } from '../world.js';
+import type { Clerks } from './clerks.js';
 import { type Call, isRefusalOfSeat, type Ledger } from './ledger.js';
+import { clientAt, HASTY_MS, ITEMS, PATIENT_MS } from './site-client.js';
 import { USUAL_SIZE } from './till-service.js';
 
-/** Outlasts a whole rollout. */
-const PATIENT_MS = 60_000;
-const HASTY_MS = 3000;
-const ITEMS = [' Tea ', ' Tea ', 'Cake', 'milk'];
 const FORCED = ['book', 'reserve'] as const;
 /** The prepared calls that are sent once more at the end. */
 const LAST_RETRIES = 6;
@@ -29,6 +27,7 @@ export class Callers {
   readonly #closed = new Set<string>();
   readonly #world: World;
   readonly #ledger: Ledger;
+  readonly #clerks: Clerks;
   readonly #random: Random;
   readonly #hasForced: boolean;
   readonly #isEdition3: boolean;
@@ -39,9 +38,16 @@ export class Callers {
   readonly #prepared: { readonly call: Call; readonly update: PreparedUpdate }[] = [];
   readonly #work: Promise<unknown>[] = [];
 
-  constructor(world: World, ledger: Ledger, hasForced: boolean, isEdition3: boolean) {
+  constructor(
+    world: World,
+    ledger: Ledger,
+    clerks: Clerks,
+    hasForced: boolean,
+    isEdition3: boolean,
+  ) {
     this.#world = world;
     this.#ledger = ledger;
+    this.#clerks = clerks;
     this.#hasForced = hasForced;
     this.#isEdition3 = isEdition3;
     this.#random = world.random.child('callers');
@@ -62,6 +68,7 @@ export class Callers {
         random.chance(1, 2)
       )
         this.#work.push((till.work = this.#update(till)));
+    this.#work.push(...this.#clerks.fire(this.#openSites));
     if (random.chance(1, 3)) this.#work.push(this.#prepare());
     if (this.#prepared.length === 0 || !random.chance(1, 3)) return;
     const { call, update } = random.pick(this.#prepared.slice(-3));
@@ -127,7 +134,7 @@ export class Callers {
       if (error !== null)
         violations.push(`RETRY: ${call.id} took effect, and its retry fails: ${error.message}`);
     }
-    return violations;
+    return [...violations, ...(await this.#clerks.expectRetries(isExecuted))];
   }
 
   async #update(till: Till): Promise<void> {
@@ -180,30 +187,16 @@ export class Callers {
   }
 
   #newCall(operation: Call['operation'], size: number, isPatient: boolean) {
-    const id = `${operation}-${this.#ledger.calls.length + 1}`;
     const item = this.#random.pick(ITEMS);
     const isOrdinary = isPatient && size === USUAL_SIZE;
-    const call: Call = {
-      id,
-      operation,
-      item,
-      isOrdinary,
-      builds: new Set(),
-      results: [],
-      errors: [],
-    };
-    this.#ledger.calls.push(call);
+    const call = this.#ledger.begin({ operation, item, isOrdinary });
+    const { id } = call;
     this.#world.note(`${id} begins, with size ${size}`);
     const seat = this.#random.below(this.#seats);
     return { call, args: { call: id, item, seat, size, parcels: [{ colour: 'red' }] } };
   }
 
   #newTill(sites: readonly string[], timeoutMs: number): Till {
-    const world = this.#world;
-    const host = world.newClient(sites, { user: 'till', timeoutMs });
-    // A client would learn of the other front ends.
-    for (const { name } of world.sites)
-      if (!sites.includes(name)) world.network.cut(host.name, name, { breakAfterMs: 0 });
-    return { host, sites, work: null };
+    return { host: clientAt(this.#world, sites, timeoutMs), sites, work: null };
   }
 }

@@ -54,6 +54,8 @@ const TABLE = {
   'changed-default': EXTRA,
   'renamed-argument': EXTRA,
   references: { ...EXTRA, isForced: true },
+  'moved-conversion': { ...EXTRA, isForced: true },
+  ordering: { ...EXTRA, isForced: true },
 } satisfies Record<string, Edit>;
 
 export type EditName = keyof typeof TABLE;

@@ -1,13 +1,16 @@
 /** Records the calls of a run, and what each site has shown of them. It knows no update ids or bodies. */
 
 import { HearsayError } from '../../../src/base/errors.js';
+import type { StockUpdate } from './back-office.js';
 import type { Build } from './edits.js';
 import type { Effect } from './till-service.js';
 
 export interface Call {
   readonly id: string;
-  readonly operation: 'sell' | 'book' | 'reserve';
+  readonly operation: 'sell' | 'book' | 'reserve' | 'charge' | StockUpdate;
   readonly item: string;
+  /** The amount of a fee or a stock update, which is the same in every build. */
+  readonly cents?: number;
   /** A call that every build accepts, from a client that outwaits every fault. A forced call must meet no migration with SQL. */
   isOrdinary: boolean;
   /** The builds of the front ends that the call could reach. With one build, it has no reason for a second body. */
@@ -40,6 +43,14 @@ export class Ledger {
   constructor(first: Build) {
     this.#first = first;
     this.allBuilds.add(first);
+  }
+
+  /** Adds a call that has no attempt yet. */
+  begin(given: Pick<Call, 'operation' | 'item' | 'cents' | 'isOrdinary'>): Call {
+    const id = `${given.operation}-${this.calls.length + 1}`;
+    const call = { ...given, id, builds: new Set<Build>(), results: [], errors: [] };
+    this.calls.push(call);
+    return call;
   }
 
   buildAt(site: string): Build {

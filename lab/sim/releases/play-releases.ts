@@ -4,6 +4,8 @@ import { thrownText } from '../../../src/base/errors.js';
 import { SeededRandom } from '../../../src/base/random.js';
 import type { Service } from '../../../src/engine/service/define.js';
 import { openSqlDatabase } from '../../../src/engine/sqlite/sql-database.js';
+import { bodiesIn } from '../../../src/log/forced-log.js';
+import { numberOf } from '../../../src/log/record.js';
 import { MemoryDisk } from '../../../src/platform/journal/memory-journal.js';
 import { WORLD_COMPONENTS } from '../components.js';
 import { openPages } from '../hosts/disk-pages.js';
@@ -11,6 +13,7 @@ import { converge } from '../checks/liveness.js';
 import type { ReplicaHost } from '../hosts/replica-host.js';
 import { World } from '../world.js';
 import { Callers } from './callers.js';
+import { Clerks } from './clerks.js';
 import { Build, drawReleases, type EditName } from './edits.js';
 import { Ledger, outcomeOf } from './ledger.js';
 import { Rollout } from './rollout.js';
@@ -49,6 +52,7 @@ export const playReleases = (options: ReleasesOptions): Promise<ReleasesReport> 
 class Play {
   readonly #options: ReleasesOptions;
   readonly #random: SeededRandom;
+  readonly #releases: NonNullable<ReleasesOptions['releases']>;
   readonly #world: World;
   readonly #services = new Map<Build, Service>();
   readonly #violations: string[] = [];
@@ -61,10 +65,14 @@ class Play {
     const { seed, trace = false } = options;
     this.#options = options;
     this.#random = new SeededRandom(seed);
+    const { edition, forced = false } = options;
+    this.#releases =
+      options.releases ?? drawReleases(this.#random.child('edits'), forced, edition > 2);
+    const frontends = this.#releases.flat().includes('ordering') ? 1 : 0;
     const usesPages = this.#random.chance(1, 6);
     this.#world = new World(
       {
-        ...{ seed, trace, branches: 1, frontends: 0, serves: true },
+        ...{ seed, trace, branches: 1, frontends, serves: true },
         service: this.#serviceOf(this.#newest),
         replicas: this.#random.pick(options.edition > 2 ? [1, 2, 3, 3, 3] : [1, 2, 2, 3, 3]),
         snapshotEvery: this.#random.pick([10, 1000]),
@@ -76,16 +84,13 @@ class Play {
 
   async run(): Promise<ReleasesReport> {
     const world = this.#world;
-    const {
-      edition,
-      forced = false,
-      releases = drawReleases(this.#random.child('edits'), forced, edition > 2),
-    } = this.#options;
+    const [{ edition, forced = false }, releases] = [this.#options, this.#releases];
     // Loading SQLite takes real time, for which virtual time does not wait.
     (await openSqlDatabase({ edition })).close();
     (await openPages(new MemoryDisk(), edition)).close();
     await world.start();
-    const callers = new Callers(world, this.#ledger, forced, edition > 2);
+    const clerks = new Clerks(world, this.#ledger, releases.flat());
+    const callers = new Callers(world, this.#ledger, clerks, forced, edition > 2);
     const rollout = new Rollout(world, this.#ledger, callers, (build) => this.#serviceOf(build));
     try {
       await world.until(this.#release(releases, rollout, callers));
@@ -101,6 +106,7 @@ class Play {
       outcomes: [
         ...this.#ledger.calls.map((call) => `calls ${outcomeOf(call)}`),
         ...this.#outcomes,
+        ...[...clerks.reached].map((what) => `seeds with ${what}`),
       ],
       events: world.events,
       said: world.said,
@@ -166,6 +172,10 @@ class Play {
       verdict = await this.#verdictAtRest();
     }
     this.#violations.unshift(...verdict.violations);
+    const { book } = this.#world;
+    const forced = bodiesIn(book.committed.map(({ entry }) => entry));
+    if (forced.some((body) => book.recordsOf(numberOf(body)).length > 0))
+      this.#outcomes.push('seeds with a call in both logs');
     this.#outcomes.push(...[...verdict.excuses].map((report) => `seeds with a reported ${report}`));
   }
 

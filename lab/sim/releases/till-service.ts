@@ -6,6 +6,7 @@ import { refuse } from '../../../src/base/refusal.js';
 import { defineService, type Service } from '../../../src/engine/service/define.js';
 import type { TableDefinitions } from '../../../src/engine/merged/definition.js';
 import type { Database } from '../../../src/platform/ports/database.js';
+import { BACK_OFFICE_TABLES, backOfficeUpdatesOf, postingsIn } from './back-office.js';
 import { type Build, UNIQUE_SEATS } from './edits.js';
 import { reservationsIn, reservationTablesOf, reserve } from './reservations.js';
 
@@ -68,6 +69,7 @@ const FIRST_DAYS = 14;
 
 const tablesOfEdition3 = (build: Build): TableDefinitions => ({
   ...reservationTablesOf(build),
+  ...BACK_OFFICE_TABLES,
   warranties: {
     key,
     columns: { days: z.int().default(addedValuesOf(build).days) },
@@ -156,6 +158,7 @@ export function tillService(build: Build, edition: Service['edition']): Service 
         },
       },
       ...(edition > 2 && {
+        ...backOfficeUpdatesOf(build, itemSchemaOf(build)),
         reserve: {
           about: 'Reserves a seat in a declared table, and returns what it has stored',
           ordering: 'forced' as const,
@@ -199,7 +202,7 @@ export function effectsIn(database: Database, build: Build, edition: number): Ma
     ...database.all<Effect>(
       'SELECT call, count(*) AS runs, sum(cents) AS cents, min(item) AS item FROM bookings GROUP BY call ORDER BY call',
     ),
-    ...(edition > 2 ? reservationsIn(database, build) : []),
+    ...(edition > 2 ? [...reservationsIn(database, build), ...postingsIn(database)] : []),
   ];
   return new Map(effects.map((effect) => [effect.call, effect]));
 }

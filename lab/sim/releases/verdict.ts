@@ -7,6 +7,8 @@ import { isDeepStrictEqual } from 'node:util';
 import { assert } from '../../../src/base/assert.js';
 import type { ReplicaHost } from '../hosts/replica-host.js';
 import type { World } from '../world.js';
+import { isRecordedBy } from '../../../src/engine/recorded/record-call.js';
+import { CENTS_PER_EURO, isStockUpdate, MOST_EUROS } from './back-office.js';
 import type { Build } from './edits.js';
 import { type Call, isRefusalOfSeat, type Ledger, outcomeOf } from './ledger.js';
 import { anomaliesIn } from './reservations.js';
@@ -46,6 +48,8 @@ export class Verdict {
     for (const site of world.sites) this.#judgeSite(site);
     this.#judgePast();
     this.#judgeEquality();
+    this.#judgeLogs();
+    for (const call of ledger.calls) if (call.operation === 'charge') this.#judgeFee(call);
     for (const { id, isOrdinary, errors } of isStrict ? ledger.calls : [])
       if (isOrdinary && errors[0] && !isRefusalOfSeat(errors[0]))
         this.violations.push(`FAILED CALL: ${id}: ${errors[0].message}`);
@@ -53,6 +57,23 @@ export class Verdict {
 
   isExecutedEverywhere({ id }: Call): boolean {
     return [...this.#states.values()].every((effects) => effects.has(id));
+  }
+
+  #judgeLogs(): void {
+    const { book, sites } = this.#world;
+    for (const operation of book.loggedCalls)
+      if (sites.every(({ service }) => isRecordedBy(service, operation)))
+        this.violations.push(`I31: a replica has logged a call of ${operation} without its writes`);
+  }
+
+  /** Every build has the same limit, so no release excuses another verdict. */
+  #judgeFee(call: Call): void {
+    const { id, cents = 0, errors } = call;
+    const isAllowed = cents <= MOST_EUROS * CENTS_PER_EURO;
+    const refusal = errors.find(({ code }) => code === 'REFUSED' || code === 'VERSION');
+    if (isAllowed && refusal) this.violations.push(`FAILED CALL: ${id}: ${refusal.message}`);
+    if (!isAllowed && [...this.#states.values()].some((effects) => effects.has(id)))
+      this.violations.push(`UNCHECKED: ${id} has charged ${cents} cents`);
   }
 
   /** `excuse` is false if the run has no cause for this deviation. If `site` is given, that site must have reported it. */
@@ -105,12 +126,13 @@ export class Verdict {
   }
 
   /** Whether the values are those of one build that the call has met, or those that the caller was told. */
-  #isRight({ operation, item, builds, results }: Call, effect: Effect): boolean {
+  #isRight({ operation, item, cents, builds, results }: Call, effect: Effect): boolean {
+    if (cents !== undefined) return effect.cents === cents;
     const isExact = this.#isStrict || !this.#newest.changesEffects;
     if (operation === 'reserve')
       return results.every((told) => agree(Object(told) as object, effect));
     if (operation === 'book')
-      return !isExact || results.every((cents) => cents === null || cents === effect.cents);
+      return !isExact || results.every((told) => told === null || told === effect.cents);
     // Before edition 3, a front end may leave the parse to a replica of another build (rule A24).
     const possible = [...(this.#isStrict ? builds : this.#ledger.allBuilds)];
     return possible.some((build) => {
@@ -128,7 +150,8 @@ export class Verdict {
         const [before, now] = [effects.get(id), this.#states.get(site)?.get(id)];
         if (before === undefined || (now !== undefined && agree(before, now))) continue;
         // A second body may have arrived since.
-        if (now !== undefined && operation === 'sell' && builds.size > 1) continue;
+        const mayBeCausal = operation === 'sell' || isStockUpdate(operation);
+        if (now !== undefined && mayBeCausal && builds.size > 1) continue;
         const text = `PAST CHANGED: ${site} had ${JSON.stringify(before)}, and has ${JSON.stringify(now)}`;
         this.#deviation(text, this.#newest.changesEffects && 'replay', site);
       }
