@@ -81,6 +81,12 @@ describe('the test of releases', () => {
     ]);
   });
 
+  it('replaces a front end whose undone version the members have reused', async () => {
+    expect((await playReleases({ seed: 195, edition: 3, forced: true })).violations).to.deep.equal(
+      [],
+    );
+  });
+
   it('plays a seed alike each time', async () => {
     const play = () => playReleases({ seed: 1, edition: 2, forced: true, trace: true });
     expect(await play()).to.deep.equal(await play());

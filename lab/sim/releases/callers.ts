@@ -102,6 +102,7 @@ export class Callers {
 
   async finish(): Promise<void> {
     await Promise.all(this.#work);
+    await this.#clerks.replaceUndoneFrontend();
   }
 
   /** Describes the failure if this site does not answer a call. */

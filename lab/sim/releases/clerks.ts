@@ -66,6 +66,17 @@ export class Clerks {
     return work;
   }
 
+  /** Members reject a front end whose undone version they have reused, so that front end needs their build (rule N15). */
+  async replaceUndoneFrontend(): Promise<void> {
+    const { frontends, replicas } = this.#world;
+    const member = replicas.find(({ service: { version, schemaHash } }) =>
+      frontends.some(
+        ({ service }) => service.version === version && service.schemaHash !== schemaHash,
+      ),
+    );
+    if (member !== undefined) await this.#restartLike(member.name);
+  }
+
   /** Repeats keys that all sites have executed, and describes each retry that fails. */
   async expectRetries(isExecuted: (call: Call) => boolean): Promise<string[]> {
     const violations: string[] = [];
