@@ -77,6 +77,20 @@ const advanceOnlyPutUnless = (condition: string): string => `INSERT OR IGNORE IN
   ON CONFLICT DO UPDATE SET value = ?3 WHERE value <= ?3`;
 const ADVANCE_ONLY_PUT = advanceOnlyPutUnless(NEEDS_MERGE);
 
+const HAS_ANY = `SELECT 1 ${OF_ROW} LIMIT 1`;
+
+/** The statements that note a creating ensure, by the number of its columns. */
+const creationInserts: string[] = [];
+
+function creationInsertOf(columns: number): string {
+  const entries = Array.from(
+    { length: columns },
+    (_, at) => `, (?1, ?2, 'ensure', ?${2 * at + 4}, ?3, ?${2 * at + 5})`,
+  );
+  return `INSERT OR FAIL INTO ${RECENT_WRITES}
+    VALUES (?1, ?2, 'create', '', ?3, NULL), (?1, ?2, 'ensure', '', ?3, NULL)${entries.join('')}`;
+}
+
 interface Summary {
   readonly lastRemove: string;
   readonly lastPut: string;
@@ -96,6 +110,16 @@ export class RecentWrites {
   /** Returns the greatest stamp of a kind. Without one it returns the empty stamp, which sorts first. */
   last(kind: Kind, column = ''): string {
     return this.#db.get<Entry>(LAST, [...this.#row, kind, column])?.stamp ?? '';
+  }
+
+  get isEmpty(): boolean {
+    return this.#db.get(HAS_ANY, this.#row) === undefined;
+  }
+
+  /** Notes an ensure that creates a row without entries. `cells` alternates the names and the values of its columns. */
+  insertCreation(stamp: string, cells: readonly SqlValue[]): void {
+    const sql = (creationInserts[cells.length / 2] ??= creationInsertOf(cells.length / 2));
+    this.#db.run(sql, [...this.#row, stamp, ...cells]);
   }
 
   /** Returns what every put needs to know. One statement costs far less than three. */

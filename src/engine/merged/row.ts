@@ -9,7 +9,7 @@
  * is remembered even if the row exists, because an earlier remove may still arrive.
  */
 
-import type { Database } from '../../platform/ports/database.js';
+import type { Database, SqlValue } from '../../platform/ports/database.js';
 import { RecentWrites } from './recent-writes.js';
 import type { Changes, RowKey, RowStore, RowValues } from './row-store.js';
 
@@ -51,7 +51,10 @@ export class MergedRow {
   }
 
   ensure(stamp: string, values: RowValues): void {
-    if (this.#isVoid(stamp) || stamp < this.#writes.last('remove')) return;
+    if (this.#isVoid(stamp)) return;
+    if (stamp !== '' && this.#writes.isEmpty && !this.#table.has(this.#db, this.#key))
+      return this.#create(stamp, values);
+    if (stamp < this.#writes.last('remove')) return;
     this.#writes.append(stamp, 'ensure');
     for (const [index, { name, constantDefault }] of this.#table.columns.entries()) {
       const value = values[index];
@@ -60,6 +63,17 @@ export class MergedRow {
     if (this.#table.has(this.#db, this.#key) && stamp >= this.#writes.last('create')) return;
     if (this.#writes.last('put') === '') this.#setColumns(stamp, values);
     this.#countFrom(stamp);
+  }
+
+  /** Does what `ensure` does for a row that no write has met, in fewer statements. Imports consist of such rows. */
+  #create(stamp: string, values: RowValues): void {
+    const cells: SqlValue[] = [];
+    for (const [index, { name, constantDefault }] of this.#table.columns.entries())
+      if (values[index] !== constantDefault) cells.push(name, values[index] ?? null);
+    this.#writes.insertCreation(stamp, cells);
+    this.#table.upsert(this.#db, this.#key, values);
+    for (const counter of this.#table.counters)
+      this.#table.setCount(this.#db, this.#key, counter, 0n);
   }
 
   patch(stamp: string, changes: Changes): void {
