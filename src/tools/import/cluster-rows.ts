@@ -15,6 +15,9 @@ export type ImportClient = Pick<PageClient, 'query' | 'update' | 'service'> &
 /** The values in one statement. Each quote in them is doubled. */
 const VALUES_LENGTH = LIMITS.argumentBytes / 4;
 
+/** Later updates wait longer, so that an import outlasts a failover or a restart. */
+const FIRST_ANSWER_MS = 10_000;
+
 const SAME_BUILD = 'give --service the build that the cluster runs';
 
 export class ClusterRows {
@@ -76,10 +79,18 @@ export class ClusterRows {
     return new Set(candidates.filter((_, at) => found.has(texts[at])));
   }
 
+  /** Sends an update without rows. It fails soon if the user may not import, or the cluster cannot. */
+  async expectWritable(): Promise<void> {
+    await this.add([], FIRST_ANSWER_MS);
+  }
+
   /** Returns how many rows of each table were new. The client retries the update until its timeout. */
-  async add(tables: ImportArguments['tables']): Promise<readonly number[]> {
+  async add(
+    tables: ImportArguments['tables'],
+    timeoutMs: number = LIMITS.timeoutMs,
+  ): Promise<readonly number[]> {
     try {
-      const { result } = await this.#client.update(IMPORT.name, { tables });
+      const { result } = await this.#client.update(IMPORT.name, { tables }, { timeoutMs });
       return (result as ImportResult).added;
     } catch (error) {
       if (!(error instanceof HearsayError) || !lacksImport(error)) throw error;

@@ -1,8 +1,9 @@
 /** Reads a CSV file. Cells have the notations of a seed's records, but text is never repaired, so that an export arrives unchanged. */
 
-import { HearsayError } from '../../base/errors.js';
+import { HearsayError, thrownText } from '../../base/errors.js';
+import { jsonIn } from '../../base/or-else.js';
 import { show } from '../../base/text/phrases.js';
-import { cellTypesOf } from '../../engine/csv/cell-types.js';
+import { type CellType, cellTypesOf } from '../../engine/csv/cell-types.js';
 import type { RecordOptions } from '../../engine/csv/records.js';
 import { CsvTable } from '../../engine/csv/table.js';
 import { textOfFormula, withoutMisreading } from '../../engine/csv/text.js';
@@ -11,10 +12,11 @@ import type { Column } from '../../engine/merged/column.js';
 import { JSON_TEXT } from '../../engine/merged/column-kinds.js';
 import type { Source, SourceRow } from '../../platform/ports/source.js';
 import { isBlank } from '../../server/storage/import/layout.js';
+import { notingOddRows } from '../../server/storage/import/odd-rows.js';
 import { type QuotedRow, tableRows } from '../../server/storage/import/table-rows.js';
 import { type InputRow, type Target, Unreadable } from './input.js';
 import { reworded, rewordingErrors, tableNameOf } from './text-name.js';
-import { isPrintedNumber, valueOfJson } from './values.js';
+import { accepts, isPrintedNumber, valueOfJson } from './values.js';
 
 interface CsvFile {
   readonly path: string;
@@ -39,7 +41,11 @@ export function* csvRows(
       }),
     );
   let cells: readonly CellReader[] | undefined;
-  for (const row of read(chunks(onRead), true)) {
+  const noticeOddRow = (sentence: string): void => {
+    // The other notice concerns spaces, which only a seed keeps.
+    if (sentence.startsWith('line ')) target.notice(reworded(sentence));
+  };
+  for (const row of notingOddRows(path, read(chunks(onRead), true), noticeOddRow)) {
     if (cells === undefined) {
       cells = readersOf({ path, header: row, target, options }, () => read(chunks(), false));
     } else if (cells.some((cell) => cell.isFilledIn(row))) {
@@ -94,6 +100,7 @@ class CellReader {
   readonly #layout: CsvLayout;
   readonly #at: number;
   readonly #inNotation: (row: SourceRow) => unknown;
+  readonly #types: readonly CellType[];
   readonly #isNumber: boolean;
   /** A program that quotes a heading may quote every cell, even a missing one. */
   readonly #quotesEmptyCells: boolean;
@@ -109,9 +116,10 @@ class CellReader {
     this.#layout = layout;
     this.#at = at;
     this.#inNotation = inNotation;
+    this.#types = cellTypesOf(column.schema);
     this.#isNumber =
       layout.options.decimal !== ',' &&
-      cellTypesOf(column.schema).every(({ schema }) => schema.def.type === 'number');
+      this.#types.every(({ schema }) => schema.def.type === 'number');
     this.#quotesEmptyCells = layout.header.quotings?.[at] === true;
   }
 
@@ -127,9 +135,9 @@ class CellReader {
     if (isPrinted && !TWO_MEANINGS.test(cell)) return Number(cell);
     if ((column.isText || column.type === JSON_TEXT) && this.isFilledIn(row)) {
       const text = textOfFormula(cell) ?? (row.quotings?.[this.#at] === true ? cell : cell.trim());
-      const value = column.isText ? text : valueOfJson(column, text);
-      if (value instanceof Unreadable && text.includes('"')) return value;
-      if (!(value instanceof Unreadable) && column.schema.safeParse(value).success) {
+      const value = column.isText || jsonIn(text) === undefined ? text : valueOfJson(column, text);
+      if (value instanceof Unreadable) return value;
+      if (this.#types.some(({ schema }) => accepts(schema, value))) {
         if (withoutMisreading(text) !== text) this.#reportMisreading(row, text);
         return value;
       }
@@ -137,13 +145,12 @@ class CellReader {
     try {
       return this.#inNotation(row);
     } catch (error) {
-      if (!(error instanceof HearsayError)) throw error;
       if (isPrinted && column.type === 'REAL' && this.#hasHeaderOfExport) {
         this.#reportOnce('point', row, `is ${show(cell)}, whose point was read as a decimal sign`);
         return Number(cell);
       }
       const place = `${this.#layout.path}, line ${row.line}: `;
-      return new Unreadable(reworded(error.message).replace(place, ''));
+      return new Unreadable(reworded(thrownText(error)).replace(place, ''));
     }
   }
 

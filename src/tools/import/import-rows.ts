@@ -87,8 +87,7 @@ async function check(
   const [names, findings] = [new Names(request.renames), new Findings(found.inputs)];
   const assignments = assign(found, request.tables, request.table, names, findings);
   cluster.expectService(service);
-  // An update without rows shows at once if the user may not import, or the cluster cannot.
-  if (!isDryRun) await cluster.add([]);
+  if (!isDryRun) await cluster.expectWritable();
   await cluster.expectTables(assignments.map(({ table }) => table));
 
   const { database, release } = await openScratchDatabase(3, tmpdir());

@@ -2,6 +2,7 @@
 
 import { describeBytes } from '../../base/bytes.js';
 import { thrownText } from '../../base/errors.js';
+import { isSame } from '../../base/json/same-values.js';
 import { show } from '../../base/text/phrases.js';
 import type { Column } from '../../engine/merged/column.js';
 import { JSON_TEXT } from '../../engine/merged/column-kinds.js';
@@ -11,6 +12,7 @@ import type { SqlValue } from '../../platform/ports/database.js';
 import { checkArguments } from '../../wire/arguments.js';
 import { fitsOneUpdate, type Size } from './batches.js';
 import { Unreadable } from './input.js';
+import { hasDefault } from './values.js';
 
 export interface CheckedRow extends Size {
   /** The fields as the update takes them. */
@@ -77,17 +79,19 @@ export class RowCheck {
         `${name} is a file: name the folder of "hearsay export --files" in --files, or leave the column empty`,
       );
     if (given instanceof Unreadable) return given;
+    if (given === undefined && !hasDefault(column))
+      return new Unreadable(`${name} is missing, and has no default`);
     try {
       const value = column.parseRead(given);
       if (given === undefined || value === given) return value;
+      if (typeof given === 'boolean' && value === Number(given)) return value;
       expectSendable(name, given);
-      const isSame =
-        column.type === JSON_TEXT || (typeof given === 'boolean' && value === Number(given));
-      if (!isSame)
-        this.#onChange(column, `${name} is ${show(given)}, which its schema makes ${show(value)}`);
+      const made: unknown =
+        column.type === JSON_TEXT && typeof value === 'string' ? JSON.parse(value) : value;
+      if (!isSame(made, given))
+        this.#onChange(column, `${name} is ${show(given)}, which its schema makes ${show(made)}`);
       return value;
     } catch (error) {
-      if (given === undefined) return new Unreadable(`${name} is missing, and has no default`);
       const why = thrownText(error).replace(`${this.#table.name}.${name} `, `${name} `);
       const hint = Reflect.get(Object(error) as object, 'hint') as unknown;
       if (typeof hint === 'string') return new Unreadable(`${why}, ${hint}`);
@@ -98,6 +102,5 @@ export class RowCheck {
 
 /** Throws unless the value is JSON, at the depth that it has in the update. */
 function expectSendable(name: string, value: unknown): void {
-  if (typeof value === 'boolean') return;
   checkArguments({ tables: [{ rows: [{ [name]: value }] }] });
 }

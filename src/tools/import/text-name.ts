@@ -11,7 +11,7 @@ export const reworded = (message: string): string =>
   message
     .replace(` in ${NO_LABEL}`, '')
     .replace(/\{"?(decimal|dates)"?:"([^"]+)"\}|\{ (decimal|dates): '([^']+)' \}/g, '--$1$3 $2$4')
-    .replace(/ to source\.records$|: if the file has no quoting.*$/, '');
+    .replace(/ to source\.records$|, or skip it in seed$|: if the file has no quoting.*$/, '');
 
 export const tableNameOf = (path: string, target: Target): TableName & Pick<Target, 'notice'> => ({
   file: path,

@@ -1,7 +1,8 @@
 /** Converts the typed values of SQLite and JSON to the types of a table's columns, if no information is lost. */
 
-import { jsonIn } from '../../base/or-else.js';
+import { jsonIn, orElse } from '../../base/or-else.js';
 import { show } from '../../base/text/phrases.js';
+import { isOptional } from '../../engine/csv/absent-cells.js';
 import { cellTypesOf } from '../../engine/csv/cell-types.js';
 import type { Column } from '../../engine/merged/column.js';
 import { JSON_TEXT } from '../../engine/merged/column-kinds.js';
@@ -39,11 +40,20 @@ export function converted(column: Column, value: unknown): unknown {
   if (typeof value === 'bigint') return valueOfLongInteger(column, value);
   const other = inTypeOf(column, value);
   // A schema with a transform may expect the value as the file has it.
-  return other === value || column.schema.safeParse(other).success ? other : value;
+  return other === value || accepts(column.schema, other) ? other : value;
 }
 
-export const hasDefault = ({ presentDefault, schema }: Column): boolean =>
-  presentDefault !== undefined || schema.safeParse(undefined).success;
+/** A function of the schema may throw. */
+export const accepts = (schema: Column['schema'], value: unknown): boolean =>
+  orElse(() => schema.safeParse(value).success, false);
+
+const optional = new WeakMap<Column, boolean>();
+
+/** A schema that only converts a missing value, as to the word "undefined", has no default. */
+export function hasDefault(column: Column): boolean {
+  if (!optional.has(column)) optional.set(column, isOptional(column.schema));
+  return optional.get(column) === true;
+}
 
 function inTypeOf({ type, isText, jsonTypes }: Column, value: unknown): unknown {
   if (isText) return typeof value === 'number' ? String(value) : value;

@@ -35,6 +35,15 @@ export const firm = defineService({
       },
       counters: ['views'],
     },
+    marks: {
+      key: { name: z.string() },
+      columns: {
+        word: z.preprocess((value) => String(value), z.string()),
+        state: z.enum(['in-stock', 'gone']).catch('gone'),
+        size: z.object({ width: z.number() }).optional(),
+        numbers: z.array(z.number()).default([]),
+      },
+    },
     notes: { key: { id }, columns: { text: z.string() } },
     photos: { key: { id }, columns: { photo: file({ maxBytes: 100 }).nullable() } },
   },

@@ -13,6 +13,7 @@ import { openSqlDatabase } from '../../../src/engine/sqlite/sql-database.js';
 import { type Client, type Cluster, connect, startCluster } from '../../../src/index.js';
 import { createToken } from '../../../src/platform/access/create-token.js';
 import { drawSecret } from '../../../src/platform/access/shared-keys.js';
+import { type ClientRequest, RequestCheck } from '../../../src/server/frontend/admission.js';
 import { runCommand } from '../cli/run-command.js';
 import { firm } from './firm-service.js';
 
@@ -186,6 +187,44 @@ describe('hearsay import into a running cluster', () => {
     ]);
   });
 
+  it('changes no value without a word', async () => {
+    await start();
+    write('bad/marks.jsonl', '{"name":"a"}');
+    write('bad/marks.csv', 'name,word,numbers\nb,x,[12345678901234567891]\n');
+    expect((await run('bad')).said.slice(-3, -1)).to.deep.equal([
+      'bad/marks.csv, line 2: numbers has an integer that a number would round: put it in quotes',
+      'bad/marks.jsonl, line 1: word is missing, and has no default',
+    ]);
+    const rows = 'a,,In Stock,"{""width"":1,""depth"":2}"\nb,CitÃ©,lost,\nTotal,,gone,\n';
+    const { said } = await imported(write('marks.csv', `name,word,state,size\n${rows}`));
+    expect(said.join('\n'))
+      .to.contain('size is {"width":1,"depth":2}, which its schema makes {"width":1}')
+      .and.to.contain('line 3: word is "CitÃ©", and stays so: if it should be "Cité"')
+      .and.to.contain('line 3: state is "lost", which its schema makes "gone"')
+      .and.to.contain('line 4 of marks.csv looks like a row of totals');
+    expect(await rowsOf("SELECT word, state FROM marks WHERE name = 'a'")).to.deep.equal([
+      ['', 'in-stock'],
+    ]);
+  });
+
+  it('gets the same rows from the ordinary variants of a CSV file', async () => {
+    await start();
+    const variants: ((id: number) => string | Uint8Array)[] = [
+      (id) => `id,shop,name,price\n${id},a,"Möller, A.",1234.5\n`,
+      (id) => `\ufeffID;Shop;Name;Price\r\n${id};a;Möller, A.;1.234,50\r\n\r\n`,
+      (id) => `sep=|\rid|shop|name|price\r${id}|a|Möller, A.|1234,5`,
+      (id) => `"","id","shop","name","price"\n"1","${id}","a","Möller, A.","1,234.5"\n`,
+      (id) => `id, shop, name, price\n${id}, a, "Möller, A.", 1.2345e3\n`,
+      (id) =>
+        Buffer.from(`\ufeffid\tshop\tname\tprice\r\n${id}\ta\tMöller, A.\t1234.5\r\n`, 'utf16le'),
+      (id) => Buffer.from(`id;shop;name;price\n${id}.0;="a";Möller, A.;1 234,5\n`, 'latin1'),
+    ];
+    for (const [id, variant] of variants.entries()) await imported(write('items.csv', variant(id)));
+    expect(await rowsOf('SELECT id, shop, name, price FROM items')).to.deep.equal(
+      variants.map((_, id) => [id, 'a', 'Möller, A.', 1234.5]),
+    );
+  });
+
   it("takes SQLite's values exactly, under other names and with a key from rowid", async () => {
     await start();
     const file = await writeSqlite(
@@ -282,6 +321,20 @@ describe('hearsay import into a running cluster', () => {
     await imported('notes.csv', '--token', token);
     expect(admin.operations.map(({ name }) => name)).to.deep.equal(['setEmail']);
     expect(await failureOf(admin.update('other'))).not.to.contain(IMPORT.name);
+  });
+
+  it('without tokens, is refused for another user and for a page of another origin', async () => {
+    await start();
+    const refused = await run(write('notes.csv', 'id,text\n1,a\n'), '--user', 'ann');
+    expect(refused.said[0]).to.contain('UNAUTHORIZED: !import is for the administrator only');
+    const request = {
+      kind: 'client-update',
+      operation: IMPORT.name,
+      user: 'admin',
+    } as ClientRequest;
+    const fromPage = () =>
+      new RequestCheck(firm, 'admin').operationOf(request, { visitor: null, isCrossOrigin: true });
+    expect(fromPage).to.throw('an import needs a token');
   });
 
   it('checks the rows again at the primary', async () => {

@@ -2,6 +2,7 @@
 
 import { expect } from 'chai';
 import type { Name } from '../../../src/base/ids.js';
+import { IMPORT } from '../../../src/base/import-update.js';
 import type { BackupClient } from '../../../src/client/api.js';
 import { listFailed } from '../../../src/client/admin/failed-updates.js';
 import { DISCARD } from '../../../src/wire/failed-updates.js';
@@ -57,8 +58,10 @@ describe('the port of a branch', () => {
     frontend.send({ kind: 'set-status', requestId: 9, name: 'rm-1' as Name, value: 'OFFLINE' });
     const discard = { id: 'session-000001:1' };
     await world.until(frontend.update(DISCARD.name, discard, { session: sessionNumber(2) }));
+    await world.until(frontend.update(IMPORT.name, { tables: [] }, { session: sessionNumber(3) }));
     const answers = frontend.received.filter((each) => 'requestId' in each);
     expect(answers.map((each) => 'code' in each && each.code)).to.deep.equal([
+      'REFUSED',
       'REFUSED',
       'REFUSED',
     ]);

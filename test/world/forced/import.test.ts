@@ -1,0 +1,116 @@
+/** The update behind `hearsay import`, under faults (rule N21). */
+
+import { expect } from 'chai';
+import { z } from 'zod';
+import { IMPORT } from '../../../src/base/import-update.js';
+import type { Client } from '../../../src/client/api.js';
+import { defineService } from '../../../src/engine/service/define.js';
+import { between, cut, expectRest, mend } from '../crowd.js';
+import { forSeeds, World } from '../world.js';
+
+const row = { id: z.int(), text: z.string() };
+
+const notes = (edition: 2 | 3) =>
+  defineService({
+    ...{ name: 'notes', edition, version: edition - 1, migrations: edition === 3 ? { 2: '' } : {} },
+    claims: z.object({}),
+    authorize: () => undefined,
+    tables: { notes: { key: { id: row.id }, columns: { text: row.text }, counters: ['views'] } },
+    queries: {
+      all: { args: z.object({}), run: (db) => db.all('SELECT * FROM notes ORDER BY id') },
+    },
+    updates: {
+      put: { ordering: 'causal', args: z.object(row), apply: (db, args) => db.put('notes', args) },
+    },
+  });
+
+const imported = (id: number) => ({ id, text: 'imported', views: 3 });
+
+const send = (client: Client, ...ids: number[]) =>
+  client.update(IMPORT.name, { tables: [{ name: 'notes', rows: ids.map(imported) }] });
+
+describe('an import', function () {
+  this.timeout(60_000);
+  let world: World;
+  afterEach(() => world.close());
+
+  async function begin(edition: 2 | 3, seed = 1): Promise<void> {
+    const service = notes(edition);
+    world = new World({ seed, service, replicas: 3, frontends: 2, trace: false });
+    await world.start();
+    await world.run(3000);
+  }
+
+  const connect = (frontend: string) =>
+    world.client([frontend], { user: 'admin', timeoutMs: 60_000 });
+
+  async function expectRows(rows: readonly object[]): Promise<void> {
+    await expectRest(world, 60_000);
+    expect((await world.until((await connect('fe-1')).query('all'))).value).to.deep.equal(rows);
+  }
+
+  it('adds each row once, while two imports overlap and replicas crash', () =>
+    forSeeds([1, 2, 3, 4, 5, 6], async (seed) => {
+      await begin(3, seed);
+      const ids = Array.from({ length: 30 }, (_, id) => id);
+      const importAll = async (client: Client, size: number): Promise<number> => {
+        let added = 0;
+        for (let at = 0; at < ids.length; at += size) {
+          const { result } = await send(client, ...ids.slice(at, at + size));
+          added += (result as { added: [number] }).added[0];
+        }
+        return added;
+      };
+      const [one, other] = [await connect('fe-1'), await connect('fe-2')];
+      const both = Promise.all([importAll(one, 1), importAll(other, 2)]);
+      for (let round = 0; round < 2; round++) {
+        await world.run(5 * seed);
+        const primary = world.replicas.find(
+          (host) => host.driver?.report(false)['role'] === 'primary',
+        );
+        await world.until(primary?.crash() ?? expect.fail('there is no primary'));
+        const isPrimary = () =>
+          world.replicas.some((host) => host.driver?.report(false)['role'] === 'primary');
+        await world.until(world.becomes('a new primary', 20_000, isPrimary));
+        await world.until(primary?.start() ?? Promise.resolve());
+      }
+      expect((await world.until(both)).reduce((sum, added) => sum + added)).to.equal(ids.length);
+      await expectRows(ids.map(imported));
+      await world.close();
+    }));
+
+  it('keeps the row that a cut-off site has created earlier', async () => {
+    await begin(3);
+    const links = between(['rm-3', 'fe-2'], ['rm-1', 'rm-2', 'fe-1']);
+    cut(world, links, null);
+    await world.run(15_000);
+    await world.until((await connect('fe-2')).update('put', { id: 1, text: 'own' }));
+    await world.run(1000);
+    const { result } = await world.until(send(await connect('fe-1'), 1, 2));
+    expect(result).to.deep.equal({ added: [2] });
+    mend(world, links);
+    await expectRows([{ id: 1, text: 'own', views: 3 }, imported(2)]);
+  });
+
+  it('enters no log until edition 3 is adopted, even without rows', async () => {
+    await begin(2);
+    const upgrade = async (
+      ...hosts: (typeof world.replicas | typeof world.frontends)[number][]
+    ) => {
+      for (const host of hosts) {
+        await world.until(host.shutDown());
+        host.service = notes(3);
+        await world.until(host.start());
+        await world.run(3000);
+      }
+    };
+    await upgrade(world.replica('rm-1'), world.replica('rm-2'), world.frontend('fe-1'));
+    await world.until(world.replica('rm-3').shutDown());
+    await world.run(5000);
+    const failure = await world.until(send(await connect('fe-1')).catch((error: unknown) => error));
+    expect(failure).to.include({ code: 'VERSION' }).and.property('message').includes('edition 3');
+    await upgrade(world.replica('rm-3'));
+    await world.until(send(await connect('fe-1'), 1));
+    await expectRows([imported(1)]);
+  });
+});
