@@ -96,10 +96,11 @@ async function measure(
   }
   const perRow = (cpuSeconds: number): string => ((cpuSeconds * 1e6) / rows).toFixed(0);
   const serverSeconds = sum(cpuSecondsOf(cluster.processes)) - cpuBefore;
+  const stateBytes = (await cluster.machines[0]?.metric('hearsay_state_bytes')) ?? 0;
   print(
     `${table}, ${rows} rows: ${seconds.toFixed(1)} s; µs of CPU time a row: servers ${perRow(serverSeconds)}, command ${perRow(commandSeconds)}; ` +
       `most MiB: a server ${mostMebibytesOf(cluster.processes).toFixed(0)}, command ${commandMebibytes.toFixed(0)}; ` +
-      `another client's longest wait: ${Math.max(...waitsMs).toFixed(0)} ms`,
+      `state: ${(stateBytes / rows).toFixed(0)} bytes a row; another client's longest wait: ${Math.max(...waitsMs).toFixed(0)} ms`,
   );
   await client.close();
   return { seconds, commandMebibytes };

@@ -10,7 +10,13 @@ import { IMPORT } from '../../../src/base/import-update.js';
 import { LIMITS } from '../../../src/base/limits.js';
 import { runSql } from '../../../src/client/admin/sql.js';
 import { openSqlDatabase } from '../../../src/engine/sqlite/sql-database.js';
-import { type Client, type Cluster, connect, startCluster } from '../../../src/index.js';
+import {
+  type Client,
+  type Cluster,
+  type ClusterOptions,
+  connect,
+  startCluster,
+} from '../../../src/index.js';
 import { createToken } from '../../../src/platform/access/create-token.js';
 import { drawSecret } from '../../../src/platform/access/shared-keys.js';
 import { type ClientRequest, RequestCheck } from '../../../src/server/frontend/admission.js';
@@ -33,7 +39,7 @@ describe('hearsay import into a running cluster', () => {
   let cluster: Cluster;
   let admin: Client;
 
-  async function start(options: { replicas?: number; tokenKey?: string } = {}, token = '') {
+  async function start(options: Partial<ClusterOptions> = {}, token = '') {
     cluster = await startCluster({ service: firm, replicas: 1, ...options });
     admin = await connect(cluster.frontends, token === '' ? { user: 'admin' } : { token });
   }
@@ -335,6 +341,17 @@ describe('hearsay import into a running cluster', () => {
     const fromPage = () =>
       new RequestCheck(firm, 'admin').operationOf(request, { visitor: null, isCrossOrigin: true });
     expect(fromPage).to.throw('an import needs a token');
+  });
+
+  it('shows in the change feed', async () => {
+    await start({ keepHistoryMs: 3_600_000 });
+    await imported(write('notes.csv', 'id,text\n1,a\n'));
+    const feed = [];
+    for await (const { operation, args } of admin.changes()) feed.push([operation, args]);
+    expect(feed).to.deep.equal([
+      [IMPORT.name, { tables: [] }],
+      [IMPORT.name, { tables: [{ name: 'notes', rows: [{ id: 1, text: 'a' }] }] }],
+    ]);
   });
 
   it('checks the rows again at the primary', async () => {
