@@ -8,8 +8,11 @@ import { DownloadGate } from '../../src/server/files/download-gate.js';
 /** A gate whose turns are all taken, and whose timers fire on request. */
 function fullGate() {
   const timers = new Set<() => void>();
+  const due: (() => void)[] = [];
+  let nowMs = 0;
   const gate = new DownloadGate({
-    monotonicMs: () => 0,
+    monotonicMs: () => nowMs,
+    soon: (run: () => void) => due.push(run),
     wallMs: () => 0,
     after: (_ms: number, fire: () => void) => (
       timers.add(fire), { cancel: () => timers.delete(fire) }
@@ -26,15 +29,21 @@ function fullGate() {
     timers,
     reads,
     begin,
+    endTurn(ms = 0) {
+      nowMs += ms;
+      for (const run of due.splice(0)) run();
+    },
     first: Array.from({ length: LIMITS.readingDownloads }, begin),
   };
 }
 
 describe('the gate of downloads', () => {
   it('admits the next download while an earlier one waits for its reader', async () => {
-    const { gate, reads, begin, first } = fullGate();
+    const { gate, reads, begin, endTurn, first } = fullGate();
     const [gone, next] = [begin(), begin()];
     gone.end.abort();
+    endTurn();
+    endTurn();
     expect(reads).to.have.length(LIMITS.readingDownloads);
     reads[0]?.();
     expect(await first[0]?.outcome).to.equal('begun');
@@ -44,6 +53,24 @@ describe('the gate of downloads', () => {
     for (const { end } of [...first, next]) end.abort();
     expect(gate.open).to.equal(0);
   });
+
+  for (const [ending, lastTurn] of [
+    ['a turn brings no download', ({ endTurn }) => endTurn()],
+    ['a second has passed', ({ begin, endTurn }) => (begin(), endTurn(1000))],
+  ] as [string, (gate: ReturnType<typeof fullGate>) => void][])
+    it(`keeps turns short for new connections until ${ending}`, async () => {
+      const full = fullGate();
+      full.begin();
+      full.reads[0]?.();
+      await full.first[0]?.outcome;
+      for (let turn = 0; turn < 5; turn++) {
+        full.begin();
+        full.endTurn();
+      }
+      expect(full.reads).to.have.length(LIMITS.readingDownloads);
+      lastTurn(full);
+      expect(full.reads).to.have.length(LIMITS.readingDownloads + 1);
+    });
 
   it('lets a download that has begun read at once', async () => {
     const { gate, begin } = fullGate();

@@ -8,6 +8,9 @@ import { LIMITS } from '../../base/limits.js';
 import type { RequestSignal } from '../../base/request-signal.js';
 import type { Scheduler } from '../../platform/ports/scheduler.js';
 
+/** The longest time for which arrivals hold the waiting downloads back. */
+const BURST_MS = 1000;
+
 export class DownloadGate {
   /** The downloads that have begun, and have not ended. */
   open = 0;
@@ -15,6 +18,8 @@ export class DownloadGate {
   /** Oldest first. Each has a connection, so the listener bounds their number. */
   readonly #waiting = new Set<() => void>();
   #reading = 0;
+  #hasArrival = false;
+  #isInBurst = false;
 
   constructor(scheduler: Scheduler) {
     this.#scheduler = scheduler;
@@ -49,7 +54,10 @@ export class DownloadGate {
         );
       });
       this.#waiting.add(start);
+      this.#hasArrival = true;
       this.#admit();
+      if (this.#waiting.size > 0 && !this.#isInBurst)
+        this.#outlastBurst(this.#scheduler.monotonicMs() + BURST_MS);
     });
   }
 
@@ -64,7 +72,22 @@ export class DownloadGate {
     }
   }
 
+  /**
+   * Admits nothing until a turn of the event loop brings no download. Node.js accepts one connection in each turn, and downloads
+   * make turns long. So a health check would otherwise wait for half a minute behind a thousand new connections.
+   */
+  #outlastBurst(untilMs: number): void {
+    this.#isInBurst = true;
+    this.#scheduler.soon(() => {
+      const isLasting = this.#hasArrival && this.#scheduler.monotonicMs() < untilMs;
+      this.#hasArrival = this.#isInBurst = false;
+      if (isLasting) this.#outlastBurst(untilMs);
+      else this.#admit();
+    });
+  }
+
   #admit(): void {
+    if (this.#isInBurst) return;
     for (const start of this.#waiting) {
       if (this.#reading >= LIMITS.readingDownloads) return;
       start();
