@@ -17,7 +17,7 @@ function fullGate() {
     after: (_ms: number, fire: () => void) => (
       timers.add(fire), { cancel: () => timers.delete(fire) }
     ),
-  } as unknown as ConstructorParameters<typeof DownloadGate>[0]);
+  });
   const reads: (() => void)[] = [];
   const begin = () => {
     const end = new RequestEnd();
@@ -29,7 +29,7 @@ function fullGate() {
     timers,
     reads,
     begin,
-    endTurn(ms = 0) {
+    endTurn: (ms = 0) => {
       nowMs += ms;
       for (const run of due.splice(0)) run();
     },
