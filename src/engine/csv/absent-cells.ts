@@ -1,6 +1,6 @@
 /** Finds out what a column's schema does with a cell that is empty or unreadable. */
 
-import { z } from 'zod';
+import type { z } from 'zod';
 import { orElse } from '../../base/or-else.js';
 import { definitionOf } from '../contract/schema-parts.js';
 
@@ -19,19 +19,12 @@ export const isNullable = (schema: z.core.$ZodType): boolean =>
 
 export const hasFallback = (schema: z.core.$ZodType): boolean => beginsWith(schema, ['catch']);
 
-/** Whether a row may lack the value. zod calls every `z.preprocess` optional, so such a schema is run to find out. */
-export function isOptional(schema: z.core.$ZodType): boolean {
-  // oxlint-disable-next-line no-underscore-dangle -- zod documents this field for libraries
-  if (schema._zod.optin === undefined) return false;
-  if (!beginsWith(schema, ['transform'])) return true;
-  const row = z.object({ cell: schema });
-  const resultOf = (given: object): string | null =>
-    orElse(() => JSON.stringify(row.parse(given), withBigIntegers), null);
-  const absent = resultOf({});
-  const isReadAsWord =
-    absent === resultOf({ cell: 'undefined' }) && absent !== resultOf({ cell: 'other text' });
-  return absent !== null && !isReadAsWord;
-}
+export const isPreprocessed = (schema: z.core.$ZodType): boolean =>
+  beginsWith(schema, ['transform']);
 
-const withBigIntegers = (_: string, value: unknown): unknown =>
-  typeof value === 'bigint' ? String(value) : value;
+/** zod also counts every `z.preprocess`, whose function may yet need text. */
+export const mayBeAbsent = ({ _zod: { optin } }: z.core.$ZodType): boolean => optin !== undefined;
+
+/** Whether a function has turned a missing value into text. */
+export const hasWordUndefined = (result: unknown): boolean =>
+  /undefined/i.test(orElse(() => JSON.stringify(result), '') ?? '');

@@ -5,10 +5,10 @@ import { assert } from '../../base/assert.js';
 import { HearsayError, thrownText } from '../../base/errors.js';
 import { placeOf, show } from '../../base/text/phrases.js';
 import type { Source, SourceRow } from '../../platform/ports/source.js';
-import { isOptional } from './absent-cells.js';
+import { hasWordUndefined, isPreprocessed, mayBeAbsent } from './absent-cells.js';
 import type { RecordOptions } from './record-options.js';
 import { CsvTable } from './table.js';
-import { TypedColumn } from './typed-column.js';
+import { type ColumnPolicy, TypedColumn } from './typed-column.js';
 
 export type { RecordOptions };
 
@@ -24,6 +24,9 @@ export interface SeedSource extends Source {
     options?: RecordOptions,
   ): Iterable<z.output<Row>>;
 }
+
+/** A seed that an earlier release has read rightly must keep its values. */
+const OF_SEEDS: ColumnPolicy = { isOptional: mayBeAbsent, prefersWholeNumbers: true };
 
 const OPTIONS = z.strictObject({
   decimal: z.enum(['.', ',']).optional(),
@@ -64,24 +67,26 @@ function* recordsOf<Row extends z.ZodObject>(
   );
   const fields = Object.entries<z.core.$ZodType>(schema.shape);
   const names = fields.map(([name]) => name);
-  const optional = fields.filter(([, field]) => isOptional(field)).map(([name]) => name);
+  const optional = fields.filter(([, field]) => mayBeAbsent(field)).map(([name]) => name);
   const table = new CsvTable(source, file, names, optional, true);
   for (const name of table.absent) source.notice?.(`${file} lacks the optional column ${name}`);
-  const columns = TypedColumn.allOf(table, fields, options);
-  const parse = (row: SourceRow, values: object): z.ZodSafeParseResult<z.output<Row>> => {
-    try {
-      return schema.safeParse(values);
-    } catch (thrown) {
-      if (thrown instanceof HearsayError) throw thrown;
-      throw table.wrong(row, `a function of the schema has thrown: ${thrownText(thrown)}`);
-    }
-  };
+  const columns = TypedColumn.allOf(table, fields, options, OF_SEEDS);
+  const preprocessed = fields.filter(([, field]) => isPreprocessed(field)).map(([name]) => name);
   for (const row of table.rows) {
     const entries = columns.map((column) => [column.name, column.valueIn(row)] as const);
-    const parsed = parse(
-      row,
-      Object.fromEntries(entries.filter(([, value]) => value !== undefined)),
-    );
+    const values = Object.fromEntries(entries.filter(([, value]) => value !== undefined));
+    let parsed = parse(schema, values);
+    // Such a function may count or remember, so it runs again only if it cannot do without text.
+    const needText = preprocessed.filter((name) => !(name in values) && hasFailedAt(parsed, name));
+    const lacking = needText.find((name) => table.absent.includes(name));
+    if (lacking !== undefined && !('thrown' in parsed))
+      throw table.wrong(undefined, `the header lacks ${lacking}, whose z.preprocess needs text`);
+    if (needText.length > 0) {
+      const empty = needText.filter((name) => !table.absent.includes(name));
+      parsed = parse(schema, { ...values, ...Object.fromEntries(empty.map((name) => [name, ''])) });
+    }
+    if ('thrown' in parsed)
+      throw table.wrong(row, `a function of the schema has thrown: ${thrownText(parsed.thrown)}`);
     if (!parsed.success) {
       const { path = [], message = '' } = parsed.error.issues[0] ?? {};
       const cell = row.fields[names.indexOf(String(path[0]))];
@@ -92,4 +97,22 @@ function* recordsOf<Row extends z.ZodObject>(
     }
     yield parsed.data;
   }
+}
+
+type Parsed<Value> = z.ZodSafeParseResult<Value> | { readonly thrown: unknown };
+
+function parse<Row extends z.ZodObject>(schema: Row, values: object): Parsed<z.output<Row>> {
+  try {
+    return schema.safeParse(values);
+  } catch (thrown) {
+    if (thrown instanceof HearsayError) throw thrown;
+    return { thrown };
+  }
+}
+
+/** A thrown error names no field, so it counts for each. */
+function hasFailedAt(parsed: Parsed<Record<string, unknown>>, name: string): boolean {
+  if ('thrown' in parsed) return true;
+  if (parsed.success) return hasWordUndefined(parsed.data[name]);
+  return parsed.error.issues.some(({ path }) => path[0] === name);
 }

@@ -3,7 +3,7 @@
 import type { z } from 'zod';
 import { show } from '../../base/text/phrases.js';
 import type { SourceRow } from '../../platform/ports/source.js';
-import { hasFallback, isNullable, isOptional } from './absent-cells.js';
+import { hasFallback, isNullable } from './absent-cells.js';
 import { type CellType, cellTypesOf, isWhole } from './cell-types.js';
 import type { Meaning, Notation } from './notations.js';
 import { lossIn, mayBeRounded } from './numbers.js';
@@ -27,6 +27,13 @@ interface Evidence {
   readonly ofWholeNumbers: Reasons;
 }
 
+export interface ColumnPolicy {
+  /** Whether an empty cell counts as no value. */
+  isOptional(schema: z.core.$ZodType): boolean;
+  /** In a column of whole numbers, 2.500 is 2500 even if another column has a decimal point. The report then warns. */
+  readonly prefersWholeNumbers: boolean;
+}
+
 export class TypedColumn {
   readonly name: string;
   readonly #table: CsvTable;
@@ -34,6 +41,7 @@ export class TypedColumn {
   readonly #schema: z.core.$ZodType;
   readonly #types: readonly CellType[];
   readonly #isOptional: boolean;
+  readonly #policy: ColumnPolicy;
   readonly #options: RecordOptions;
   readonly #neighbours: readonly TypedColumn[];
   readonly #reported = new Set<string>();
@@ -45,11 +53,12 @@ export class TypedColumn {
     table: CsvTable,
     fields: readonly (readonly [name: string, schema: z.core.$ZodType])[],
     options: RecordOptions,
+    policy: ColumnPolicy,
   ): readonly TypedColumn[] {
     const columns: TypedColumn[] = [];
     for (const [at, [name, schema]] of fields.entries())
       if (!table.absent.includes(name))
-        columns.push(new TypedColumn(table, at, name, schema, options, columns));
+        columns.push(new TypedColumn(table, at, name, schema, options, policy, columns));
     return columns;
   }
 
@@ -59,6 +68,7 @@ export class TypedColumn {
     name: string,
     schema: z.core.$ZodType,
     options: RecordOptions,
+    policy: ColumnPolicy,
     neighbours: readonly TypedColumn[],
   ) {
     this.name = name;
@@ -66,7 +76,8 @@ export class TypedColumn {
     this.#at = at;
     this.#schema = schema;
     this.#types = cellTypesOf(schema);
-    this.#isOptional = isOptional(schema);
+    this.#isOptional = policy.isOptional(schema);
+    this.#policy = policy;
     this.#options = options;
     this.#neighbours = neighbours;
   }
@@ -107,11 +118,10 @@ export class TypedColumn {
       const { value, notation } = meaning;
       const reading = `${cell}, which reads as ${show(value)}, because ${reasons.get(notation)}`;
       if (typeof value === 'number' && this.#isWhole && !Number.isInteger(value))
-        if (!hasFallback(this.#schema))
-          throw this.#table.wrong(
-            row,
-            `${reading}; but it must be whole: correct it, or declare it as z.number()`,
-          );
+        throw this.#table.wrong(
+          row,
+          `${reading}; but it must be whole: correct it, or declare it as z.number()`,
+        );
       this.#reportOnce('notation', row, reading);
       return value;
     }
@@ -136,10 +146,10 @@ export class TypedColumn {
           ({ notation }) =>
             !notation || notation === (this.#options[optionFor(notation)] ?? notation),
         );
-      if (
-        this.#types.length === 1 ||
-        meanings.some(({ value }) => type.schema.safeParse(value).success)
-      )
+      if (this.#types.length === 1) return meanings;
+      // A code such as 12e+07 stays text if a later alternative takes text.
+      const isDoubtful = type.schema.def.type === 'number' && mayBeRounded(text);
+      if (!isDoubtful && meanings.some(({ value }) => type.schema.safeParse(value).success))
         return meanings;
       if (rejected.length === 0) rejected = meanings;
     }
@@ -160,7 +170,12 @@ export class TypedColumn {
         .flatMap((column) => [...column.#findEvidence().proven])
         .filter(([notation]) => optionFor(notation) === 'decimal'),
     );
-    return signs.size === 1 ? signs : ofWholeNumbers;
+    if (signs.size !== 1) return ofWholeNumbers;
+    const [[sign, proof] = []] = signs;
+    const [[rival, reason] = [], third] = ofWholeNumbers;
+    if (!this.#policy.prefersWholeNumbers || !rival || rival === sign || third) return signs;
+    const doubt = `warning: ${proof}, so check this column, or pass { decimal: '${sign}' } to source.records`;
+    return new Map([[rival, `${reason}; ${doubt}`]]);
   }
 
   get #hasNumbers(): boolean {

@@ -16,7 +16,7 @@ import { notingOddRows } from '../../server/storage/import/odd-rows.js';
 import { type QuotedRow, tableRows } from '../../server/storage/import/table-rows.js';
 import { type InputRow, type Target, Unreadable } from './input.js';
 import { reworded, rewordingErrors, tableNameOf } from './text-name.js';
-import { accepts, isPrintedNumber, valueOfJson } from './values.js';
+import { accepts, isOptional, isPrintedNumber, valueOfJson } from './values.js';
 
 interface CsvFile {
   readonly path: string;
@@ -88,7 +88,10 @@ function readersOf(layout: CsvLayout, readAgain: () => Iterable<SourceRow>): Cel
   };
   const table = new CsvTable(source, path, names, [], true);
   const schemas = used.map(({ column }) => [column.name, column.schema] as const);
-  const typed = TypedColumn.allOf(table, schemas, options);
+  const typed = TypedColumn.allOf(table, schemas, options, {
+    isOptional,
+    prefersWholeNumbers: false,
+  });
   return used.map(
     ({ column, at }, index) =>
       new CellReader(layout, column, at, (row) => typed[index]?.valueIn(narrowed(row))),

@@ -1,8 +1,9 @@
 /** Converts the typed values of SQLite and JSON to the types of a table's columns, if no information is lost. */
 
+import type { z } from 'zod';
 import { jsonIn, orElse } from '../../base/or-else.js';
 import { show } from '../../base/text/phrases.js';
-import { isOptional } from '../../engine/csv/absent-cells.js';
+import { hasWordUndefined, isPreprocessed, mayBeAbsent } from '../../engine/csv/absent-cells.js';
 import { cellTypesOf } from '../../engine/csv/cell-types.js';
 import type { Column } from '../../engine/merged/column.js';
 import { JSON_TEXT } from '../../engine/merged/column-kinds.js';
@@ -81,3 +82,9 @@ function textOfBlob({ name, schema }: Column, bytes: Uint8Array): string | Unrea
     ? new Unreadable(`${name} is a BLOB: declare it as z.base64() or z.hex()`)
     : Buffer.from(bytes).toString(encoding);
 }
+
+/** A column's schema keeps no state, so it can be tried without a value. */
+export const isOptional = (schema: z.core.$ZodType): boolean =>
+  mayBeAbsent(schema) &&
+  (!isPreprocessed(schema) ||
+    orElse(() => !hasWordUndefined((schema as z.ZodType).parse(undefined)), false));

@@ -96,11 +96,15 @@ describe('source.records', () => {
       expect(read('3,49;1,250', z.number()).stocks).to.deep.equal([1.25]);
     });
 
-    it('does not multiply a fraction to make it whole', () => {
-      expect(() => read('3.49;12.000\n2;2.500')).to.throw(
-        'line 3: stock is "2.500", which reads as 2.5',
-      );
-      expect(() => read('3,49;2,500')).to.throw('but it must be whole');
+    it('warns if a whole number contradicts that sign', () => {
+      for (const stock of [z.int(), z.int().catch(0)]) {
+        const { stocks, notices } = read('52.52;12.000\n2;2.500', stock);
+        expect(stocks).to.deep.equal([12_000, 2500]);
+        expect(notices.join()).to.match(
+          /reads as 12000, .*; warning: price is "52.52" in line 2, so check/,
+        );
+      }
+      expect(read('3,49;2,500').notices.join()).to.include("pass { decimal: ',' }");
     });
 
     it('reports a reading that only the schema supports', () => {
@@ -116,6 +120,8 @@ describe('source.records', () => {
     });
   });
 
+  let above: unknown;
+  let count = 0;
   const accepted: [z.ZodType, string, unknown[], RecordOptions?][] = [
     [z.number(), ' -4,5 |+2|1 234|1,234.5|1e-3|−1', [-4.5, 2, 1234, 1234.5, 0.001, -1]],
     [z.number(), '1,234|0,5|1.234', [1.234, 0.5, 1234]],
@@ -146,6 +152,14 @@ describe('source.records', () => {
     ],
     [z.iso.datetime({ local: true }), '14.03.2024 9:05', ['2024-03-14T09:05:00']],
     [z.date().transform(Number), '2 Jan 1970', [86_400_000]],
+    [
+      z.preprocess((cell) => (above = cell ?? above), z.string()),
+      'Fruit||Veg|',
+      ['Fruit', 'Fruit', 'Veg', 'Veg'],
+    ],
+    [z.preprocess((cell) => cell ?? `N${++count}`, z.string()), '|X9|', ['N1', 'X9', 'N2']],
+    [z.union([z.number(), z.string()]), '12e+07|1E+20|1e3', ['12e+07', '1E+20', 1000]],
+    [z.union([z.number(), z.literal('all')]), '2e+06|all', [2e6, 'all']],
     [z.int(), '1e+06|2.5e+07|-3e+09', [1e6, 25e6, -3e9]],
     [z.number(), '1e+06|5.972e+24|5.972E+24|1.23457e+08', [1e6, 5.972e24, 5.972e24, 123_457_000]],
     [z.preprocess((cell) => String(cell).toUpperCase(), z.string()), '|t-1', ['', 'T-1']],
