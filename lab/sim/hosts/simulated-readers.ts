@@ -28,7 +28,6 @@ const LOST_ONE_IN = 2;
 
 export class SimulatedReaders implements Readers {
   readonly isUsable = true;
-  readonly isWarm = true;
   readonly #init: SimulatedReadersInit;
   /** The callers without a result since their last loss. A second loss would rightly fail their query. */
   readonly #lost = new Set<string>();

@@ -37,8 +37,6 @@ export type ReaderEvent =
 export interface Readers {
   /** False while no new reader could load the replica's build. */
   readonly isUsable: boolean;
-  /** Whether some reader has loaded the service. */
-  readonly isWarm: boolean;
   /** Called each second. While `isWanted`, one reader stays alive without a job. */
   keepWarm(isWanted: boolean): void;
   /** Starts a job, and reports its events later. Returns a function that ends the job, unless it has ended. */

@@ -64,11 +64,6 @@ export class ReaderProcesses implements Readers {
     this.#init = init;
   }
 
-  get isWarm(): boolean {
-    for (const { isReady } of this.#readers) if (isReady) return true;
-    return false;
-  }
-
   keepWarm(isWanted: boolean): void {
     const nowMs = performance.now();
     for (const reader of this.#readers) {

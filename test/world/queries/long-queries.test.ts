@@ -117,12 +117,12 @@ describe('a long query', () => {
       );
     }));
 
-  it('without a declaration is never stopped, and moves at its next call', async () => {
+  it('without a declaration stays on the thread, with the variables of its module', async () => {
     await start({ replicas: 1 });
     for (const ms of [150, 150, 1500]) await world.until(ask('plain', ms));
     expect([runs.length, counted('plain')]).to.deep.equal([3, 0]);
     for (const ms of [1500, 10, 10]) await world.until(ask('plain', ms));
-    expect([runs.length, counted('plain')]).to.deep.equal([6, 2]);
+    expect([runs.length, counted('plain')]).to.deep.equal([6, 0]);
   });
 
   it("returns to the thread when it is quick, except for a stopped call's arguments", async () => {

@@ -75,10 +75,6 @@ export class LongQueries implements DriverPart {
     return this.counts.has(operation) && links.supports(link, 'longQueries');
   }
 
-  get isReaderWarm(): boolean {
-    return this.#context.readers?.isWarm === true;
-  }
-
   get running(): LongQueryStatus[] {
     return [...this.#jobs].map((job) => this.#statusOf(job));
   }

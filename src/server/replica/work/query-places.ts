@@ -1,7 +1,7 @@
 /**
  * Decides whether a query begins on the replica's thread or in a reader, and whether the thread may stop it early (rule
- * A49). A stop skips the rest of the query's code, and could leave a cache of its module half filled. So only a query
- * that declares a long `queryMs` is stopped, and the thread avoids the code that a stop may have harmed.
+ * A49). A reader has other variables, and a stop could leave a cache of the query's module half filled. So only a query
+ * that declares a long `queryMs` moves, and the thread avoids the code that a stop may have harmed.
  */
 
 import { digestOf } from '../../../base/digest.js';
@@ -72,12 +72,11 @@ export class QueryPlaces {
     return this.#hasOwnLimits || this.#callers.size > 0;
   }
 
-  /** Without a warm reader, a query that no stop may end runs on the thread: the start would take longer. */
-  placeOf(call: QueryCall, isReaderWarm: boolean): Place {
+  placeOf(call: QueryCall): Place {
     const wasLong = this.#callers.size > 0 && this.#callers.has(callerOf(call));
     if (call.operation === SQL.name) return wasLong ? 'reader' : LIMITS.sliceMs;
     const query = this.#declared.get(call.operation);
-    if (query === undefined) return wasLong && isReaderWarm ? 'reader' : NO_SLICE;
+    if (query === undefined) return NO_SLICE;
     if (wasLong || query.quickRunsWanted > 0 || this.isBanned(call)) return 'reader';
     return query.isInitialized ? LIMITS.sliceMs : LIMITS.queryMs;
   }
@@ -90,10 +89,9 @@ export class QueryPlaces {
   }
 
   /** Called when a call has ended by itself on the thread. A refusal may have come before the query's code. */
-  onThreadRun(call: QueryCall, hasValue: boolean, tookMs: number, nowMs: number): void {
+  onThreadRun(call: QueryCall, hasValue: boolean): void {
     const query = this.#declared.get(call.operation);
     if (query !== undefined) query.isInitialized ||= hasValue;
-    else if (tookMs >= LIMITS.slowMs && call.operation !== SQL.name) this.#remember(call, nowMs);
   }
 
   onSliceEnd(call: QueryCall, nowMs: number): void {

@@ -272,10 +272,10 @@ export class QueryRunner {
 
   #placeOf(call: QueryCall, isLong: boolean): Place {
     if (!this.#mayMove) return NO_SLICE;
-    const { places, isReaderWarm } = this.#init.longQueries;
+    const { places } = this.#init.longQueries;
     // Each overrun ends a reader, and its successor would cost more than the brief time of a probation.
     if (this.#allowed.isOnProbation) return places.isBanned(call) ? 'reader' : NO_SLICE;
-    return isLong ? 'reader' : places.placeOf(call, isReaderWarm);
+    return isLong ? 'reader' : places.placeOf(call);
   }
 
   #end(link: LinkId, call: QueryCall, hasValue: boolean): void {
@@ -283,7 +283,7 @@ export class QueryRunner {
     const nowMs = scheduler.monotonicMs();
     const tookMs = nowMs - this.#beganMs;
     if (operations.onRun(call.operation, tookMs)) this.#slow.push(call);
-    if (this.#mayMove) longQueries.places.onThreadRun(call, hasValue, tookMs, nowMs);
+    if (this.#mayMove) longQueries.places.onThreadRun(call, hasValue);
     if (call.wantsTables === true)
       this.#budget.charge(link, call.operation, this.#isShared, this.#beganMs, nowMs);
   }
