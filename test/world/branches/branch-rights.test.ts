@@ -67,6 +67,8 @@ describe("a process with a branch's credential", () => {
     await scene.visit(await scene.clientAt('rm-1'));
     thief = await StolenBranch.enrol(scene.world);
     hellos = await thief.hellos();
+    // A random heartbeat reports many promises. With fewer, the next hello would be fenced as an old copy.
+    hellos = { ...hellos, replica: { ...hellos.replica, promises: Number.MAX_SAFE_INTEGER } };
   });
 
   after(() => scene.world.close());
