@@ -25,6 +25,12 @@ export const isPreprocessed = (schema: z.core.$ZodType): boolean =>
 /** zod also counts every `z.preprocess`, whose function may yet need text. */
 export const mayBeAbsent = ({ _zod: { optin } }: z.core.$ZodType): boolean => optin !== undefined;
 
-/** Whether a function has turned a missing value into text. */
-export const hasWordUndefined = (result: unknown): boolean =>
-  /undefined/i.test(orElse(() => JSON.stringify(result), '') ?? '');
+/**
+ * Whether `result`, which the schema has made without a value, is what it makes of the text "undefined". The schema may
+ * keep state, so it runs only if the result has that word.
+ */
+export const isMadeFromWord = (schema: z.ZodType, result: unknown): boolean =>
+  orElse(() => {
+    const text = JSON.stringify(result ?? null);
+    return /undefined/i.test(text) && text === JSON.stringify(schema.parse('undefined'));
+  }, false);

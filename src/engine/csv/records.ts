@@ -5,7 +5,7 @@ import { assert } from '../../base/assert.js';
 import { HearsayError, thrownText } from '../../base/errors.js';
 import { placeOf, show } from '../../base/text/phrases.js';
 import type { Source, SourceRow } from '../../platform/ports/source.js';
-import { hasWordUndefined, isPreprocessed, mayBeAbsent } from './absent-cells.js';
+import { isMadeFromWord, isPreprocessed, mayBeAbsent } from './absent-cells.js';
 import type { RecordOptions } from './record-options.js';
 import { CsvTable } from './table.js';
 import { type ColumnPolicy, TypedColumn } from './typed-column.js';
@@ -77,7 +77,9 @@ function* recordsOf<Row extends z.ZodObject>(
     const values = Object.fromEntries(entries.filter(([, value]) => value !== undefined));
     let parsed = parse(schema, values);
     // Such a function may count or remember, so it runs again only if it cannot do without text.
-    const needText = preprocessed.filter((name) => !(name in values) && hasFailedAt(parsed, name));
+    const needText = preprocessed.filter(
+      (name) => !(name in values) && needsText(parsed, name, schema),
+    );
     const lacking = needText.find((name) => table.absent.includes(name));
     if (lacking !== undefined && !('thrown' in parsed))
       throw table.wrong(undefined, `the header lacks ${lacking}, whose z.preprocess needs text`);
@@ -110,9 +112,13 @@ function parse<Row extends z.ZodObject>(schema: Row, values: object): Parsed<z.o
   }
 }
 
-/** A thrown error names no field, so it counts for each. */
-function hasFailedAt(parsed: Parsed<Record<string, unknown>>, name: string): boolean {
+/** Whether a field has failed without a value, or has taken it for the text "undefined". A thrown error counts for each field. */
+function needsText(
+  parsed: Parsed<Record<string, unknown>>,
+  name: string,
+  { shape }: z.ZodObject,
+): boolean {
   if ('thrown' in parsed) return true;
-  if (parsed.success) return hasWordUndefined(parsed.data[name]);
-  return parsed.error.issues.some(({ path }) => path[0] === name);
+  if (!parsed.success) return parsed.error.issues.some(({ path }) => path[0] === name);
+  return isMadeFromWord(shape[name] as z.ZodType, parsed.data[name]);
 }

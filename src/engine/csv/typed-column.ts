@@ -29,7 +29,7 @@ interface Evidence {
 
 export interface ColumnPolicy {
   /** Whether an empty cell counts as no value. */
-  isOptional(schema: z.core.$ZodType): boolean;
+  isOptional(schema: z.ZodType): boolean;
   /** In a column of whole numbers, 2.500 is 2500 even if another column has a decimal point. The report then warns. */
   readonly prefersWholeNumbers: boolean;
 }
@@ -76,7 +76,7 @@ export class TypedColumn {
     this.#at = at;
     this.#schema = schema;
     this.#types = cellTypesOf(schema);
-    this.#isOptional = policy.isOptional(schema);
+    this.#isOptional = policy.isOptional(schema as z.ZodType);
     this.#policy = policy;
     this.#options = options;
     this.#neighbours = neighbours;
@@ -160,7 +160,7 @@ export class TypedColumn {
     return this.#types.every(({ schema }) => isWhole(schema));
   }
 
-  /** The column's own cells count first, then the decimal sign of the other columns, and last the schema. */
+  /** The column's own cells count first. The policy decides between the other columns' decimal sign and a whole number. */
   #findReasons(): Reasons {
     const { proven, ofWholeNumbers } = this.#findEvidence();
     if (proven.size > 0 || !this.#hasNumbers) return proven;

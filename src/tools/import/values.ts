@@ -3,7 +3,7 @@
 import type { z } from 'zod';
 import { jsonIn, orElse } from '../../base/or-else.js';
 import { show } from '../../base/text/phrases.js';
-import { hasWordUndefined, isPreprocessed, mayBeAbsent } from '../../engine/csv/absent-cells.js';
+import { isMadeFromWord, isPreprocessed, mayBeAbsent } from '../../engine/csv/absent-cells.js';
 import { cellTypesOf } from '../../engine/csv/cell-types.js';
 import type { Column } from '../../engine/merged/column.js';
 import { JSON_TEXT } from '../../engine/merged/column-kinds.js';
@@ -84,7 +84,7 @@ function textOfBlob({ name, schema }: Column, bytes: Uint8Array): string | Unrea
 }
 
 /** A column's schema keeps no state, so it can be tried without a value. */
-export const isOptional = (schema: z.core.$ZodType): boolean =>
+export const isOptional = (schema: z.ZodType): boolean =>
   mayBeAbsent(schema) &&
   (!isPreprocessed(schema) ||
-    orElse(() => !hasWordUndefined((schema as z.ZodType).parse(undefined)), false));
+    orElse(() => !isMadeFromWord(schema, schema.parse(undefined)), false));

@@ -166,6 +166,7 @@ describe('source.records', () => {
     [z.preprocess((cell) => `${cell}`.split('+'), z.array(z.string())), '|a+b', [[''], ['a', 'b']]],
     [z.preprocess((cell) => (cell === '' ? null : cell), z.string().nullable()), '|x', [null, 'x']],
     [z.preprocess((cell) => (cell as string).replace('-', ''), z.string()), '|1-2', ['', '12']],
+    [z.preprocess((cell) => cell ?? 'Undefined', z.string()), '|z', ['Undefined', 'z']],
     [z.preprocess((cell) => cell ?? 'none', z.string()), '|y', ['none', 'y']],
     [z.preprocess((cell) => cell && Number(cell), z.number().optional()), '|3', [undefined, 3]],
     [z.preprocess((cell) => (Number(cell) >= 0 ? Number(cell) : -1), z.int()), '|4', [-1, 4]],
