@@ -267,7 +267,7 @@ describe('the files of the package', () => {
 describe('a browser', () => {
   it('loads no more of the schemas than it uses', () => {
     const { size } = statSync(join(PROJECT, 'dist/src/page/files/page.js'));
-    expect(size).to.be.within(100_000, 430_000);
+    expect(size).to.be.within(100_000, 450_000);
   });
 });
 

@@ -4,7 +4,7 @@ import { z } from 'zod';
 import { assert } from '../../base/assert.js';
 import { HearsayError, thrownText } from '../../base/errors.js';
 import { placeOf, show } from '../../base/text/phrases.js';
-import type { Source, SourceRow } from '../../platform/ports/source.js';
+import type { Source } from '../../platform/ports/source.js';
 import { isMadeFromWord, isPreprocessed, mayBeAbsent } from './absent-cells.js';
 import type { RecordOptions } from './record-options.js';
 import { CsvTable } from './table.js';
