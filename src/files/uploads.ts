@@ -51,6 +51,12 @@ export class Uploads {
     }
   }
 
+  /** An attempt from before a retry has found no row, and must neither delay nor release the file. */
+  onRetry(id: string): void {
+    const update = this.#context.queued.lists().pending.find((each) => each.id === id);
+    for (const { name } of this.#copiesIn(update?.args ?? {})) this.#attempts.delete(name);
+  }
+
   /** Returns a queued update, unless it has failed and may have taken effect. */
   withoutEffect(id: string): QueuedUpdate | undefined {
     const { pending, failed } = this.#context.queued.lists();
