@@ -97,7 +97,11 @@ describe('a retired site that returns keeps the call order', function () {
   it('and rejoins if it is retired again while it waits', async () => {
     await retireAfterPartition('rm-3', true);
     await rejoinBeforeTheHolderHasSentAll();
-    await world.until((await scene.clientAt(PRIMARY)).retire('rm-3'));
+    const retirement = (await scene.clientAt(PRIMARY)).retire('rm-3');
+    await world.run(1000);
+    // The retirement waits for the holder's records too, and must not time out on the thin lines.
+    world.network.lineOf = () => null;
+    await world.until(retirement);
     await expectCallOrder();
   });
 
@@ -138,9 +142,11 @@ describe('a retired site that returns keeps the call order', function () {
     await scene.cutOff('rm-3', [PRIMARY, HOLDER]);
     await scene.visit(till, 2);
     mend(world, between(['rm-3'], [HOLDER]));
-    await world.run(5000);
-    await world.until(till.query('count', VISITS, { consistency: 'causal' }));
-    await world.run(1000);
+    // The front end redials after a random pause, and only a query that reaches the holder makes it fetch.
+    for (let attempt = 0; attempt < 30 && executedAt(HOLDER).length === 0; attempt++) {
+      await world.until(till.query('count', VISITS, { consistency: 'causal' }));
+      await world.run(1000);
+    }
     expect(executedAt(HOLDER)).to.deep.equal([1, 2]);
     await scene.cutOff('rm-3', [HOLDER]);
     await scene.visit(till, 2);

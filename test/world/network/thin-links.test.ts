@@ -240,7 +240,7 @@ describe('a thin link', function () {
   it('carries the second copy of an update of 100 kB once, although it takes 13 s', async () => {
     await start(3, 1);
     // On a new connection, a body sometimes crosses twice.
-    await world.write(2, ['set'], 2, 100_000);
+    await world.write(2, ['set'], 4, 100_000);
     await world.converges();
     await world.expectOnce(world.up, () => world.write(2, ['set'], 3, 100_000));
   });
