@@ -1,6 +1,5 @@
 /** Converts the typed values of SQLite and JSON to the types of a table's columns, if no information is lost. */
 
-import type { z } from 'zod';
 import { jsonIn, orElse } from '../../base/or-else.js';
 import { show } from '../../base/text/phrases.js';
 import { isMadeFromWord, isPreprocessed, mayBeAbsent } from '../../engine/csv/absent-cells.js';
@@ -84,7 +83,7 @@ function textOfBlob({ name, schema }: Column, bytes: Uint8Array): string | Unrea
 }
 
 /** A column's schema keeps no state, so it can be tried without a value. */
-export const isOptional = (schema: z.ZodType): boolean =>
+export const isOptional = (schema: Column['schema']): boolean =>
   mayBeAbsent(schema) &&
   (!isPreprocessed(schema) ||
     orElse(() => !isMadeFromWord(schema, schema.parse(undefined)), false));
