@@ -1,7 +1,5 @@
 /** Runs a service's `seed`. With a data folder, large states and files go to its disk, so memory does not grow with the rows. */
 
-import { existsSync } from 'node:fs';
-import { dirname, resolve } from 'node:path';
 import { MemorySpool, type Spool } from '../../base/byte-source.js';
 import { digestOf } from '../../base/digest.js';
 import { FatalError, HearsayError } from '../../base/errors.js';
@@ -13,6 +11,7 @@ import { fillTables } from '../../engine/service/fill-tables.js';
 import { openScratchDatabase } from '../../engine/sqlite/pages/scratch-database.js';
 import { openSqlDatabase } from '../../engine/sqlite/sql-database.js';
 import { FileSpool } from '../../platform/files/file-bytes.js';
+import { nearestFolder } from '../../platform/files/nearest-folder.js';
 import type { StateDatabase } from '../../platform/ports/database.js';
 import type { Source } from '../../platform/ports/source.js';
 import type { FoundFiles } from '../storage/import/files.js';
@@ -32,7 +31,8 @@ export class Seeding {
 
   constructor(service: Service, data: string | null) {
     this.#service = service;
-    this.#folder = data === null ? null : nearestFolder(resolve(data));
+    // A failed import must not leave a new folder behind.
+    this.#folder = data === null ? null : nearestFolder(data);
   }
 
   /** The state is readable until `release`. */
@@ -107,10 +107,6 @@ export class Seeding {
     return closing(database, use);
   }
 }
-
-/** A failed import must not leave a new folder behind. */
-const nearestFolder = (path: string): string =>
-  existsSync(path) || dirname(path) === path ? path : nearestFolder(dirname(path));
 
 /** Opens a database in memory while `use` runs. */
 export const inDatabase = async <Result>(

@@ -1,10 +1,9 @@
 /** Temporary storage and a progress display for the commands that move a whole state. */
 
-import { existsSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { dirname, resolve } from 'node:path';
 import type { OnProgress, Spool } from '../../base/byte-source.js';
 import { FileSpool } from '../../platform/files/file-bytes.js';
+import { nearestFolder } from '../../platform/files/nearest-folder.js';
 import type { Surroundings } from './surroundings.js';
 
 /** Time between two updates of a terminal's line, and between two lines of a log. */
@@ -38,7 +37,7 @@ export async function transferring<Result>(
 ): Promise<Result> {
   const cleanUps: (() => void)[] = [];
   const onEnd = (cleanUp: () => void): void => void cleanUps.unshift(cleanUp);
-  const folder = target === null ? tmpdir() : nearestFolder(resolve(target));
+  const folder = target === null ? tmpdir() : nearestFolder(target);
   const [before, after, periodMs] =
     stderr.isTTY === true ? [CLEAR_LINE, '', TERMINAL_MS] : ['', '\n', LOG_MS];
   let shownAtMs = scheduler.monotonicMs();
@@ -63,8 +62,3 @@ export async function transferring<Result>(
     for (const cleanUp of cleanUps) cleanUp();
   }
 }
-
-const nearestFolder = (path: string): string =>
-  (existsSync(path) && statSync(path).isDirectory()) || path === dirname(path)
-    ? path
-    : nearestFolder(dirname(path));
