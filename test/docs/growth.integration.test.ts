@@ -32,7 +32,7 @@ const PAGE = 'docs/operating/growth.md';
 const [STOP = '', COPY = '', SWITCH = '', REPORT = ''] = blocks(PAGE, 'sh');
 const [RESEND = ''] = blocks(PAGE, 'js');
 
-describe(`${PAGE} (left out without nginx, jq or psql)`, () => {
+describe(`${PAGE} (left out without nginx, curl, jq or psql)`, () => {
   let folder: string;
   const endings: (() => unknown)[] = [];
   const at = (name: string): string => join(folder, name);
@@ -40,7 +40,7 @@ describe(`${PAGE} (left out without nginx, jq or psql)`, () => {
   before(function () {
     if (
       nginxPath === undefined ||
-      ['jq', 'psql'].some((name) => spawnSync(name, ['--version']).error)
+      ['curl', 'jq', 'psql'].some((name) => spawnSync(name, ['--version']).error)
     )
       this.skip();
   });
@@ -103,6 +103,7 @@ describe(`${PAGE} (left out without nginx, jq or psql)`, () => {
       (kind) => `${kind}_temp_path spool;`,
     );
     const files = {
+      'ca.pem': authority.cert,
       'public.pem': cert,
       'public.key': secret,
       'hearsay.conf': site,
@@ -152,6 +153,15 @@ describe(`${PAGE} (left out without nginx, jq or psql)`, () => {
       photo: await describeFile(early),
     });
     await uploadFile(acme, early, 'ofTenant', { tenant });
+    const { token } = (await access(tenant))[1];
+    const curl = `curl -s --cacert ca.pem -H 'Authorization: Bearer ${token}' https://${HOSTS.acme}:${port}/v1`;
+    const voteWith = (id: string) =>
+      shell(`${curl}/update/vote -H 'Idempotency-Key: ${id}' -d '{"tenant":"acme","id":"2"}'`);
+    const newKey = async () => (await shell(`${curl}/key`)).trim();
+    const prepared = await acme.prepare('vote', { tenant, id: '2' });
+    const earlyKeys = [await newKey(), prepared.key];
+    for (const id of earlyKeys) await voteWith(id);
+    const votedAtMs = Date.now();
     await acme.close();
     let votes = 0;
     const closing = new AbortController();
@@ -184,6 +194,7 @@ describe(`${PAGE} (left out without nginx, jq or psql)`, () => {
     for (let count = 0; count < 40; count++)
       await store.update('vote', { tenant, id: count % 2 ? '1' : '3' });
     await follow(COPY);
+    await until('the next second', async () => Date.now() > votedAtMs + 1000);
     await follow(SWITCH);
 
     await until('the store has sent everything', async () => {
@@ -197,9 +208,12 @@ describe(`${PAGE} (left out without nginx, jq or psql)`, () => {
     await voting;
     const moved = await connect(url, options);
     endings.push(() => moved.close());
+    for (const id of earlyKeys) expect(await voteWith(id)).to.include('"EXPIRED"');
+    expect(await moved.send(prepared).catch(String)).to.include('was prepared at cluster');
+    await voteWith(await newKey());
     const rows = [
       { title: 'First', votes: 21 },
-      { title: 'Photo', votes: 0 },
+      { title: 'Photo', votes: 3 },
       { title: 'Third', votes: 20 },
     ];
     expect((await moved.query('tickets', { tenant })).value).to.deep.equal(rows);

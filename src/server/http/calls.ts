@@ -8,20 +8,13 @@ import { HearsayError, type Reason } from '../../base/errors.js';
 import { numberOf } from '../../log/record.js';
 import { type FormAtFrontend, UNPARSED } from '../../log/update-form.js';
 import { NOW, type OperationDescription } from '../../base/operation-description.js';
-import { expectOwnSession } from '../../base/session-owner.js';
 import type { HttpAnswer, HttpRequest } from '../../platform/ports/transport.js';
 import { ChangingAnswers } from '../../platform/runtime/changing-answers.js';
-import {
-  keyText,
-  readKey,
-  readSeen,
-  type Seen,
-  seenText,
-} from '../../platform/runtime/session-text.js';
+import { keyText, readSeen, type Seen, seenText } from '../../platform/runtime/session-text.js';
 import type { Service } from '../../engine/service/define.js';
 import { atTime } from '../../engine/environment/update-time.js';
 import { learn, needsTrimming } from '../../timestamp/past.js';
-import { compareStamps, laterStamp } from '../../timestamp/stamp.js';
+import { laterStamp } from '../../timestamp/stamp.js';
 import { copyArguments } from '../../wire/arguments.js';
 import { durabilityOf, learnFrom, updateMessage } from '../../wire/client-update.js';
 import { UNKNOWN_CLUSTER } from '../../wire/messages/hello.js';
@@ -31,6 +24,7 @@ import type { ClientAnswer, ClientRequest } from '../frontend/admission.js';
 import { dataEvent, errorAnswer, eventStream, jsonAnswer } from './answers.js';
 import { changeStream } from './changes.js';
 import type { HttpOptions } from './request.js';
+import { keyOf } from './idempotency-key.js';
 import { type UpdateIdentity, UpdateNumbers, type UpdateNumbersInit } from './sessions.js';
 
 export interface CallInit extends Omit<UpdateNumbersInit, 'stamps'> {
@@ -177,7 +171,7 @@ export class Calls {
   async update(call: HttpCall): Promise<HttpAnswer> {
     const { request, options } = call;
     const seen = this.#seenBy(request);
-    const key = keyOf(request, seen);
+    const key = keyOf(request, seen.stamp);
     if (key !== null && needsTrimming(seen)) await this.#trim(call, seen);
     const past = { prev: seen.prev, alternative: seen.alternative };
     const { hasLookup } = call.operation;
@@ -298,17 +292,3 @@ const asked = ({ operation, args, user, options }: HttpCall) => ({
   user,
   timeoutMs: options.timeoutMs,
 });
-
-/** The id that the update came with, or null. */
-function keyOf({ headers, visitor }: HttpRequest, { stamp }: Seen): UpdateIdentity | null {
-  const text = headers['idempotency-key'];
-  if (text === undefined) return null;
-  const key = readKey(String(text));
-  if (visitor) expectOwnSession(key.session, visitor.user);
-  if (compareStamps(key.stamp, stamp) > 0) return { answered: 0, ...key };
-  // The update would lose against a value that the session has already read.
-  const message =
-    'the key is older than what this session has seen: fetch a key right before the update; to send an update ' +
-    'again, send the same Hearsay-Timestamp too';
-  throw new HearsayError('INVALID', message);
-}

@@ -132,6 +132,23 @@ describe('the HTTP service of a front end', () => {
     expect(frontend.asked).to.deep.equal([]);
   });
 
+  it("runs no key that is older than its tenant's move", async () => {
+    const api = apiOf('kv');
+    const key = await keyFrom(api);
+    const afterMove = (seconds: number | string) =>
+      ask(api, '/v1/update/add', {
+        body: { key: 'c', amount: 1 },
+        headers: { ...key, 'hearsay-moved-at': String(seconds) },
+      });
+    const expired = await afterMove(STAMP.physicalMs / 1000 + 1);
+    expect(errorOf(expired)).to.match(/^410 EXPIRED: the key is older than the move/);
+    expect(expired.body).to.include('"definite":false');
+    for (const wrong of ['2027-01-04', STAMP.physicalMs])
+      expect(errorOf(await afterMove(wrong))).to.match(/^400 INVALID: Hearsay-Moved-At must be/);
+    expect(frontend.asked).to.deep.equal([]);
+    expect((await afterMove(STAMP.physicalMs / 1000)).status).to.equal(200);
+  });
+
   it('passes on the choice of copies, and lets the stricter option win', async () => {
     const asked = { body: { key: 'k', value: 1 } };
     await ask(apiOf('kv'), '/v1/update/set?copies=1', asked);
