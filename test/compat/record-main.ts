@@ -16,6 +16,7 @@ import {
 import { recorded } from './releases.js';
 import { recordFiles } from './stored/record-files.js';
 import { recordNewRows } from './stored/record-new-rows.js';
+import { recordRelated } from './stored/record-related.js';
 import { recordRows } from './stored/record-rows.js';
 import { recordSites } from './stored/record-sites.js';
 import { recordUndone } from './stored/record-undone.js';
@@ -45,6 +46,7 @@ try {
   await recordWrites(installation, folder);
   await recordFiles(installation, folder);
   await recordUndone(installation, folder);
+  await recordRelated(installation, folder);
   cpSync(folder, target, { recursive: true });
   writeFileSync(INTERFACE_FILE, asRecord(facts));
   console.log(`wrote ${target} and ${INTERFACE_FILE}`);
