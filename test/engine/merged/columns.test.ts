@@ -5,7 +5,7 @@ import { z } from 'zod';
 import type { TableDefinition } from '../../../src/engine/merged/definition.js';
 import { openSqlDatabase, type SqlDatabase } from '../../../src/engine/sqlite/sql-database.js';
 import { withKysely } from '../../../src/kysely.js';
-import { OneReplica, serviceOf } from '../references/one-replica.js';
+import { type Db, OneReplica, serviceOf } from '../references/one-replica.js';
 
 const key = { id: z.int() };
 const books = (value: z.ZodType | null, more: Partial<TableDefinition> = {}, version = 1) =>
@@ -115,6 +115,30 @@ describe('a column', () => {
       ...before,
       ...before.map((row) => ({ ...row, id: row.id + 100 })),
     ]);
+  });
+
+  it('warns if a forced update writes back the JSON text of a plain read', () => {
+    const warningsOf = (
+      schema: z.ZodType,
+      value: unknown,
+      write: (db: Db, text: string) => void,
+    ) => {
+      const [replica, warnings] = [new OneReplica(database, books(schema)), new Set<string>()];
+      database.onMistake = (warning) => warnings.add(warning);
+      replica.causal((db) => db.put('books', { id: 1, value }));
+      replica.forced((db) => write(db, String(db.get('SELECT value FROM books')?.['value'])));
+      return [...warnings].join();
+    };
+    const put = (db: Db, value: unknown) => db.put('books', { id: 2, value });
+    const patch = (db: Db, value: unknown) => db.patch('books', { id: 1 }, { value });
+    const mixed = z.union([z.string(), z.array(z.string())]);
+    const WARNING = 'forced writes JSON as text to books.value';
+    for (const value of [{ a: 1 }, 'word', 5]) {
+      expect(warningsOf(z.json(), value, put)).to.include(WARNING);
+      expect(warningsOf(z.json(), value, (db, text) => put(db, JSON.parse(text)))).to.equal('');
+    }
+    expect(warningsOf(mixed, ['a'], patch)).to.include(WARNING);
+    expect(warningsOf(z.string(), '"[1]"', put)).to.equal('');
   });
 
   it('rejects null in a logged call, as earlier releases have, and a counter in a causal put', () => {
