@@ -6,11 +6,13 @@
 import type { Claims } from '../../src/base/claims.js';
 import { HearsayError } from '../../src/base/errors.js';
 import type { Random } from '../../src/base/random.js';
-import type {
-  DoneUpdate,
-  DoneUpdates,
-  RandomUpdate,
-  WorkloadNotes,
+import {
+  type DoneUpdate,
+  type DoneUpdates,
+  drawUpdate,
+  type RandomUpdate,
+  type UpdateSource,
+  type WorkloadNotes,
 } from '../../src/tools/kit/earlier-updates.js';
 import type { Service } from '../../src/engine/service/define.js';
 import type { ClientHost } from '../sim/hosts/client-host.js';
@@ -20,7 +22,7 @@ import type { World } from '../sim/world.js';
 export interface PersonInit {
   readonly world: World;
   readonly service: Service;
-  readonly makeUpdate: (random: Random, done: DoneUpdates) => RandomUpdate;
+  readonly workload: UpdateSource;
   /** The updates of all clients that have succeeded, by operation. */
   readonly done: Map<string, DoneUpdate[]>;
   readonly notes: WorkloadNotes;
@@ -69,11 +71,11 @@ export class Person implements Movable {
   }
 
   async play(): Promise<void> {
-    const { world, random, thinkMs, isOver, makeUpdate } = this.#init;
+    const { world, random, thinkMs, isOver, workload } = this.#init;
     while (!isOver()) {
       await world.pause(random.below(thinkMs));
       if (random.chance(1, 3)) await this.#ask();
-      else await this.write(makeUpdate(random, this.done));
+      else await this.write(drawUpdate(workload, random, this.done));
     }
   }
 

@@ -7,11 +7,9 @@ import { type Random, SeededRandom } from '../../src/base/random.js';
 import type { Source } from '../../src/platform/ports/source.js';
 import {
   type DoneUpdate,
-  type DoneUpdates,
   failedBeginning,
-  type FirstUpdate,
   firstUpdateOf,
-  type RandomUpdate,
+  type UpdateSource,
   WorkloadNotes,
 } from '../../src/tools/kit/earlier-updates.js';
 import type { Service } from '../../src/engine/service/define.js';
@@ -30,9 +28,7 @@ import { type Counts, Person } from './people.js';
 import { type Happening, storyOf } from './story.js';
 import { type Finding, Witness } from './witness.js';
 
-export interface ServiceWorkload {
-  readonly makeUpdate: (random: Random, done: DoneUpdates) => RandomUpdate;
-  readonly begin?: readonly FirstUpdate[];
+export interface ServiceWorkload extends UpdateSource {
   readonly promises?: Promises;
   readonly source?: Source;
 }
@@ -151,7 +147,7 @@ class Run {
     const people = Array.from({ length: random.pick(PEOPLE) }, (_, index) => {
       const number = index + 1;
       return new Person({
-        ...{ world, service: this.#service, makeUpdate: this.#workload.makeUpdate, number, seen },
+        ...{ world, service: this.#service, workload: this.#workload, number, seen },
         ...{ random: random.child(`client-${number}`), thinkMs: THINK_MS, isOver },
         ...{ counts: this.#counts, done, notes: this.#notes },
       });

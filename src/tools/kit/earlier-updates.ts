@@ -2,6 +2,7 @@
 
 import type { Claims } from '../../base/claims.js';
 import { HearsayError } from '../../base/errors.js';
+import type { Random } from '../../base/random.js';
 import type { Database } from '../../platform/ports/database.js';
 import { describeOrphans } from '../../engine/merged/references/orphans.js';
 import type { Service } from '../../engine/service/define.js';
@@ -37,6 +38,28 @@ export type FirstUpdate<Update = RandomUpdate, Done = DoneUpdates> =
 
 export const firstUpdateOf = (given: FirstUpdate, done: DoneUpdates): RandomUpdate =>
   typeof given === 'function' ? given(done) : given;
+
+export interface UpdateSource {
+  readonly makeUpdate: (random: Random, ...done: DoneUpdates[]) => RandomUpdate;
+  readonly begin?: readonly FirstUpdate[] | undefined;
+}
+
+/** Only `begin` asks for the second argument, because a released workload may have its own optional parameter there. */
+export function drawUpdate(
+  workload: UpdateSource,
+  random: Random,
+  done: DoneUpdates,
+): RandomUpdate {
+  if (workload.begin !== undefined) return workload.makeUpdate(random, done);
+  try {
+    return workload.makeUpdate(random);
+  } catch (error) {
+    if (!(error instanceof TypeError) || workload.makeUpdate.length < 2) throw error;
+    const remedy =
+      'makeUpdate gets its second argument only if the workload has `begin`, such as []';
+    throw new TypeError(`${error.message}; ${remedy}`, { cause: error });
+  }
+}
 
 export const failedBeginning = (operation: string, reason: string): HearsayError =>
   new HearsayError('INVALID', `the update ${operation} in \`begin\` has not succeeded: ${reason}`);

@@ -101,6 +101,21 @@ for (const [name, run] of Object.entries(KITS)) {
       expect(await run({ begin, makeUpdate: () => create }).catch(String)).to.include(
         'the update join in `begin` has not succeeded: no such code',
       );
+      const makeUpdate: Flats['makeUpdate'] = (random, done) => ({
+        operation: 'join',
+        args: random.pick(done('join')).args,
+      });
+      expect(await run({ begin, makeUpdate }).catch(String)).to.include('join in `begin`');
+    });
+
+    it('passes the second argument only to a workload with begin', async () => {
+      const withDefault = (_: unknown, update: unknown = create) => update;
+      const withOptional = (_: unknown, update?: unknown) => update ?? create;
+      for (const makeUpdate of [withDefault, withOptional])
+        expect((await run({ makeUpdate } as Flats)).updates).to.be.above(0);
+      const makeUpdate: Flats['makeUpdate'] = (_, done) => (done('create'), create);
+      expect(await run({ makeUpdate }).catch(String)).to.include('the workload has `begin`');
+      expect((await run({ makeUpdate, begin: [] })).updates).to.be.above(0);
     });
   });
 }

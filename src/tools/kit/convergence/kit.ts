@@ -135,7 +135,7 @@ function tryHistories(
     const draws = random.child(`history ${count}`);
     const verdicts = drawHistory(service, init, trial, draws);
     const { history } = verdicts;
-    if (mayDeny || begin.length > 0) noteOutcomes(verdicts, begin.length, notes);
+    if (mayDeny || begin.length > 0) noteOutcomes(verdicts, notes);
     const asMade: Order = mayDeny ? verdicts.permitted : [...history.keys()];
     denied += history.length - asMade.length;
     forced += asMade.filter((number) => history[number]?.ordering === 'forced').length;
@@ -195,6 +195,11 @@ function drawHistory(
       verdicts.extend(made);
       return verdicts.doneAmong(seen, operation);
     };
+    if (made.length > 0 && made.length <= begin.length) {
+      // The next update may need the result of this one.
+      verdicts.extend(made);
+      expectBegun(verdicts);
+    }
     const first = begin[made.length];
     return checked(
       author,
@@ -207,19 +212,22 @@ function drawHistory(
   return verdicts;
 }
 
-/** Throws HearsayError INVALID if one of the `first` updates has not succeeded. */
-function noteOutcomes(verdicts: Verdicts, first: number, notes: WorkloadNotes): void {
-  for (const [number, verdict] of verdicts.judgeAll().entries()) {
-    const { operation } = verdicts.history[number] as HistoryUpdate;
-    notes.onOutcome(operation, verdict.kind === 'value');
-    if (number < first && verdict.kind !== 'value')
-      throw failedBeginning(
-        operation,
-        'message' in verdict
-          ? verdict.message
-          : 'the rule has denied it, or it needs a missing row',
-      );
-  }
+/** Throws HearsayError INVALID if the latest update, which is one of `begin`, has not succeeded. */
+function expectBegun(verdicts: Verdicts): void {
+  const verdict = verdicts.judgeAll().at(-1) as Verdict;
+  if (verdict.kind === 'value') return;
+  throw failedBeginning(
+    (verdicts.history.at(-1) as HistoryUpdate).operation,
+    'message' in verdict ? verdict.message : 'the rule has denied it, or it needs a missing row',
+  );
+}
+
+function noteOutcomes(verdicts: Verdicts, notes: WorkloadNotes): void {
+  for (const [number, verdict] of verdicts.judgeAll().entries())
+    notes.onOutcome(
+      (verdicts.history[number] as HistoryUpdate).operation,
+      verdict.kind === 'value',
+    );
 }
 
 /** Parses an update. Both versions must parse a logged call alike, since they run side by side during an upgrade. */
