@@ -6,7 +6,7 @@ import type { ConvergenceInit, ConvergenceSummary } from './convergence/kit.js';
 import type { Service } from '../../engine/service/define.js';
 import type { OnDropped } from '../../engine/environment/dropped-refusals.js';
 import type { Random } from '../../base/random.js';
-import type { FirstUpdate, RandomUpdate, UpdateSource } from './earlier-updates.js';
+import type { FirstUpdate, RandomUpdate } from './earlier-updates.js';
 import type { DoneOf, PromisesOf } from './workload.js';
 
 export interface ConvergenceOptions<Known extends Service = Service>
@@ -64,8 +64,7 @@ async function check<Known extends Service>(
   try {
     const [database, random] = [environment.databaseFor(service, false), new SeededRandom(seed)];
     const mistakes = new StatementMistakes(database);
-    const workload = init as Omit<ConvergenceInit, 'database' | 'random' | 'makeUpdate'> &
-      UpdateSource;
+    const workload = init as Omit<ConvergenceInit, 'database' | 'random'>;
     const summary = convergenceProperty(service, {
       ...workload,
       makeUpdate: (draws, done) => mistakes.note(drawUpdate(workload, draws, done)),

@@ -124,7 +124,7 @@ describe('a column', () => {
       write: (db: Db, text: string) => void,
     ) => {
       const [replica, warnings] = [new OneReplica(database, books(schema)), new Set<string>()];
-      database.onMistake = (warning) => warnings.add(warning);
+      replica.db.onMistake = (warning) => warnings.add(warning);
       replica.causal((db) => db.put('books', { id: 1, value }));
       replica.forced((db) => write(db, String(db.get('SELECT value FROM books')?.['value'])));
       return [...warnings].join();

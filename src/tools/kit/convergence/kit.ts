@@ -31,6 +31,7 @@ import {
   WorkloadNotes,
 } from '../earlier-updates.js';
 import type { Promises } from './promises.js';
+import type { Verdict } from './replica.js';
 import { isRecordedBy } from '../../../engine/recorded/record-call.js';
 import { SameForAll } from './same-for-all.js';
 import { ConvergenceError, Trial } from './two-orders.js';
