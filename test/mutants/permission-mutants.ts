@@ -40,7 +40,8 @@ export const PERMISSION_MUTANTS: readonly Mutant[] = [
     about: 'the rule does not run before an update that has no check',
     wrappers: [
       wrap<typeof operations>('src/engine/contract/operations.ts', {
-        operationsOf: (operationsOf) => (definitions) => operationsOf(definitions),
+        operationsOf: (operationsOf) => (definitions, options) =>
+          operationsOf(definitions, { ...options, isAlwaysChecked: false }),
       }),
     ],
     test,
