@@ -49,7 +49,10 @@ describe(`the login server of ${RECIPE}`, () => {
       project.write('package.json', '{ "type": "module" }');
       await project.type('npm install ../hearsay-*.tgz');
       await project.type('npx hearsay key make login.key');
-      for (const start of ['cp node_modules', 'node login.js ann', 'node login.js &'])
+      await project.typeFrom(RECIPE, 'cp node_modules');
+      const server = readFileSync(project.path('login.js'), 'utf8');
+      project.write('login.js', server.replaceAll('3000', String(portFor(3000))));
+      for (const start of ['node login.js ann', 'node login.js &'])
         await project.typeFrom(RECIPE, start);
       expect((await post('login', { user: 'ann', password: '' })).status).to.equal(401);
       const { headers } = await post('login', { user: 'ann', password: 'correct horse' });
