@@ -1,6 +1,6 @@
 /** Builds a release from Git's history, with its own locked packages. The default is the previous release. */
 
-import { execFileSync, spawnSync } from 'node:child_process';
+import { execFileSync, execSync, spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -23,6 +23,11 @@ const sources = spawnSync('git', ['archive', commit], { cwd: root, maxBuffer: 2 
 if (sources.status !== 0) fail(`this checkout lacks commit ${commit}: run "git fetch --unshallow"`);
 mkdirSync(folder, { recursive: true });
 execFileSync('tar', ['-xf', '-'], { cwd: folder, input: sources.stdout });
+// A launch installs only the product, and the tests also load the release's optional peers.
+execSync('npm ci --ignore-scripts --include=dev --no-audit --no-fund', {
+  cwd: folder,
+  stdio: 'inherit',
+});
 execFileSync(process.execPath, ['scripts/launch.mjs', '--version'], {
   cwd: folder,
   stdio: 'inherit',

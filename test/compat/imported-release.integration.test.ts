@@ -1,7 +1,7 @@
 /** This build's command serves a project that imports the build in PREVIOUS_RELEASE. */
 
-import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
-import { join, resolve } from 'node:path';
+import { mkdirSync, readFileSync, realpathSync, symlinkSync, writeFileSync } from 'node:fs';
+import { basename, join, resolve } from 'node:path';
 import { expect } from 'chai';
 import { reservePorts } from '../../lab/processes/ports.js';
 import { HEARSAY_VERSION } from '../../src/compat/capabilities.js';
@@ -11,16 +11,21 @@ import { Installation } from './installation.js';
 
 const BUILD = process.env['PREVIOUS_RELEASE'];
 
-/** The query shows which copy each import has got. */
+/** The query shows which copy each import has got. Both copies may have the same version, so a stack tells them apart. */
 const SERVICE = `
 import { defineService } from 'hearsay';
 import * as typed from 'hearsay/kysely';
 import { z } from 'zod';
+let isPrevious;
+try { defineService({}); } catch ({ stack }) { isPrevious = stack.includes(${JSON.stringify(`${basename(realpathSync(BUILD ?? ROOT))}/dist/`)}); }
 const service = defineService({
   name: 'own', edition: 3, tables: { notes: { key: { id: z.string() } } }, updates: {},
-  queries: { release: { args: z.object({}), run: () => [service.release ?? 'earlier', Object.keys(typed).length > 0] } },
+  queries: { release: { args: z.object({}), run: () => [service.release ?? 'earlier', isPrevious, Object.keys(typed).length > 0] } },
 });
 export default service;`;
+
+const entryOf = (build: string): string =>
+  readFileSync(join(build, 'dist/src/library/index.js'), 'utf8');
 
 describe('a service that imports the build in PREVIOUS_RELEASE', function () {
   this.timeout(120_000);
@@ -63,7 +68,9 @@ describe('a service that imports the build in PREVIOUS_RELEASE', function () {
   for (const [form, [file, files]] of Object.entries(FORMS)) {
     it(`runs on the engine of the command, as ${form}`, async () => {
       const { value, log, status } = await serve(file, files);
-      expect(value).to.deep.equal([HEARSAY_VERSION, true]);
+      // Right after a release, both copies are equal, and the command keeps the import.
+      const isSameBuild = entryOf(BUILD ?? '') === entryOf(ROOT);
+      expect(value).to.deep.equal([HEARSAY_VERSION, isSameBuild, true]);
       expect(log + status).not.to.include('which the service imports');
     });
   }
@@ -76,7 +83,7 @@ describe('a service that imports the build in PREVIOUS_RELEASE', function () {
       // The previous release may have this build's version.
       .replace('default service', "default { ...service, release: '0.6.9' }");
     const { value, log, status } = await serve('own.mjs', { 'own.mjs': source });
-    expect(value).not.to.deep.equal([HEARSAY_VERSION, true]);
+    expect(value).to.have.property('1', true);
     for (const text of [log, status])
       expect(text).to.include('runs the service on the engine of hearsay 0.6.9');
   });
