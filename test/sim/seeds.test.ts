@@ -34,17 +34,21 @@ const EARLIER_REGRESSIONS = new Map([
   [7488, 'does the same while only one branch lacks that update'],
 ]);
 
+const SEED_WITH_ALL_CLIENTS = 822;
+
 const REGRESSIONS = new Map([
   ...EARLIER_REGRESSIONS,
   [25, 'lets an upgraded member catch up, although its log is full before the migration'],
   [69, 'serves queries after the row check of a logged call and a stop'],
   [291, 'marks the second body of a retry that meets an upgraded branch'],
   [866, 'compares a device only with a replica that has the last updates'],
+  [SEED_WITH_ALL_CLIENTS, 'does the same while only a branch has those updates'],
   [1578, 'reports a whole table in the feed of a replica that lacks this table'],
   [1817, 'replays a record after the dropped origins that its dependencies omit'],
 ]);
 
 function planOf(seed: number): Plan {
+  if (seed === SEED_WITH_ALL_CLIENTS) return drawPlan(seed);
   // Further devices and clients would change the schedule in which these seeds have failed.
   const plan = { ...drawPlan(seed), hasShops: false, hasFolders: false };
   return EARLIER_REGRESSIONS.has(seed) && plan.edition > 2 ? { ...plan, edition: 2 } : plan;

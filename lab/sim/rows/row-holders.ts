@@ -244,8 +244,9 @@ export class RowHolders {
     const { database, service } = this.#world.replicas[0] ?? {};
     if (!database || !service) return undefined;
     const count = deedsIn(database);
-    if (this.#world.replicas.some((each) => each.database && deedsIn(each.database) > count))
-      return undefined;
+    // A branch acknowledges an update before any member has it.
+    const all = [...this.#world.replicas, ...this.#world.branches];
+    if (all.some((each) => each.database && deedsIn(each.database) > count)) return undefined;
     return view.map((name) => {
       const { items, deeds } = roomIn(database, name, service.version > this.#firstVersion);
       const shaded = items.map((item) => ({ ...item, shade: item.shade ?? PLAIN_SHADE }));
