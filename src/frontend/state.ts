@@ -162,6 +162,8 @@ export type CheckedUpdate = MadeUpdate & {
   readonly repeats?: string;
   /** The stamp was good when the update arrived and began to wait for its predecessor. */
   readonly hasTimelyStamp?: boolean;
+  /** No quorum answered the read before this forced update, so the primary may lack a row that exists (rule N9). */
+  readonly lacksQuorumRead?: boolean;
 };
 
 export interface UpdateCall extends Call {

@@ -2,6 +2,7 @@
 
 import { HearsayError } from '../../../src/base/errors.js';
 import type { Random } from '../../../src/base/random.js';
+import { asPerhapsLate } from '../../../src/base/text/missing-row.js';
 import type { Client, UpdateResult } from '../../../src/client/api.js';
 import type { World } from '../world.js';
 import { FORCED_TABLES, METHODS, type Step, type Transaction } from './office-service.js';
@@ -123,18 +124,29 @@ export class Clerks {
   async #judge(tag: string, call: Promise<UpdateResult>): Promise<boolean> {
     const oracle = this.#oracle;
     const ending = await call.catch(asError);
-    const expected = oracle.outcomes.get(tag);
     if (!(ending instanceof HearsayError)) {
-      oracle.expectEqual(`the result of ${tag}`, { value: ending.result }, expected);
+      oracle.expectEqual(
+        `the result of ${tag}`,
+        { value: ending.result },
+        oracle.outcomes.get(tag),
+      );
       if (!this.#isAtRest) this.#world.features.add('transactions');
       return true;
     }
-    if (ending.code === 'REFUSED')
-      oracle.expectEqual(`the result of ${tag}`, { refusal: ending.message }, expected);
+    if (ending.code === 'REFUSED') this.#judgeRefusal(tag, ending.message);
     else if (this.#isAtRest)
       oracle.problems.push(`transactions: ${tag} met ${ending.code}: ${ending.message}`);
     else if (ending.definite) this.#failed.push(tag);
     return false;
+  }
+
+  /** Under faults or at a branch, a refusal may add that the missing row is perhaps late (rule N9). */
+  #judgeRefusal(tag: string, refusal: string): void {
+    const expected = this.#oracle.outcomes.get(tag);
+    const executed = expected && 'refusal' in expected ? expected.refusal : '';
+    const isUnsure = refusal !== executed && refusal === asPerhapsLate(executed, 'the primary');
+    if (isUnsure && !this.#isAtRest) this.#world.features.add('unsure refusals');
+    else this.#oracle.expectEqual(`the result of ${tag}`, { refusal }, expected);
   }
 
   #tagFor(kind: string): string {

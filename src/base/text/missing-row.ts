@@ -11,7 +11,7 @@ export const missingParentText = (
   parent: string,
 ): string => `${child} (${columns.join(', ')}) refers to a row of ${parent} that ${CERTAIN}`;
 
-/** Corrects such a text for a replica that has answered without a quorum read. */
+/** Corrects such a text for a replica that has decided without a quorum read. */
 export const asPerhapsLate = (text: string, replica: string): string =>
   text.replace(
     CERTAIN,

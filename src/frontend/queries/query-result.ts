@@ -88,7 +88,7 @@ export function deliver(
     const start = ordering === 'forced' ? startForced : startUpdate;
     const checked =
       ordering === call.ordering
-        ? afterCheck(request, outcome, answer)
+        ? afterCheck(request, outcome, answer, guarantee)
         : { ...dependingOn(request, answer), form: UNPARSED, repeats: answer.digest as string };
     return start(turn, client, checked, startedAtMs);
   }
@@ -120,7 +120,12 @@ function orderingAfter({ ordering }: CheckCall, { wasForced }: Answer): CheckCal
 }
 
 /** Adds to an update what its check has found: the parsed arguments, or the body that has executed. */
-function afterCheck(request: MadeUpdate, outcome: Outcome, answer: Answer): CheckedUpdate {
+function afterCheck(
+  request: MadeUpdate,
+  outcome: Outcome,
+  answer: Answer,
+  guarantee: Guarantee,
+): CheckedUpdate {
   const { digest: repeats } = answer;
   const form = formOf(request);
   if (repeats === undefined) {
@@ -130,7 +135,8 @@ function afterCheck(request: MadeUpdate, outcome: Outcome, answer: Answer): Chec
     const checked = isParsed
       ? { ...request, form: withCheckedParse(form, outcome.value as Arguments, request.args) }
       : request;
-    return isAfterRead(form) ? dependingOn(checked, answer) : checked;
+    if (!isAfterRead(form)) return checked;
+    return { ...dependingOn(checked, answer), lacksQuorumRead: guarantee === 'causal' };
   }
   const { digest = repeats } = request;
   if (!isUnmade(form) && digest === repeats) return { ...request, repeats };

@@ -13,6 +13,8 @@ const args = z.object({ id: z.string() });
 const causal = { about: '', ordering: 'causal', args } as const;
 const forced = { ...causal, ordering: 'forced' } as const;
 const MISSING = 'REFUSED: the update edits a row of rows that was removed or never created';
+const lateAt = (replica: string) =>
+  MISSING.replace('that was', `that has not reached ${replica} yet, or was`);
 
 const service = defineService({
   ...{ name: 'rows', version: 1, edition: 3 },
@@ -20,7 +22,13 @@ const service = defineService({
     forced: 'CREATE TABLE numbers (n INTEGER PRIMARY KEY) WITHOUT ROWID',
     causal: 'CREATE TABLE seen (id TEXT PRIMARY KEY) WITHOUT ROWID',
   },
-  tables: { rows: { key: args.shape, counters: ['n'] } },
+  tables: {
+    rows: { key: args.shape, counters: ['n'] },
+    children: {
+      key: { parent: z.string() },
+      references: [{ columns: ['parent'], table: 'rows', onRemove: 'cascade' }],
+    },
+  },
   queries: {
     all: {
       about: '',
@@ -76,6 +84,11 @@ const service = defineService({
         return n;
       },
     },
+    readAndAdd: {
+      ...forced,
+      apply: (db, key) => db.add('rows', key, { n: db.all('SELECT 1 FROM rows').length }),
+    },
+    adopt: { ...forced, apply: (db, { id }) => db.put('children', { parent: id }) },
   },
 });
 
@@ -155,7 +168,7 @@ describe('the edit of a missing row, in edition 3', function () {
     cut(world, between(['fe-1', 'rm-1'], ['rm-2', 'rm-3', 'rm-4', 'rm-5']), 0);
     expect([await call('add', 'a'), await call('add', 'b')]).to.deep.equal([
       'done',
-      MISSING.replace('that was', 'that has not reached rm-1 yet, or was'),
+      lateAt('rm-1'),
     ]);
   });
 
@@ -164,7 +177,24 @@ describe('the edit of a missing row, in edition 3', function () {
       await expectRest(world, 20_000);
       const others = world.replicas.map(({ name }) => name).filter((name) => name !== only);
       cut(world, between(['fe-1'], others), 0);
-      expect(await call('number', 'a')).to.equal(MISSING);
+      expect(await call('number', 'a')).to.equal(lateAt('the primary'));
+    });
+
+  for (const [operation, refusal] of Object.entries({
+    number: lateAt('the primary'),
+    readAndAdd: lateAt('the primary'),
+    adopt: lateAt('the primary').replace('the update edits', 'children (parent) refers to'),
+  }))
+    it(`is not called removed, if only a minority that is cut off has the row (${operation})`, async () => {
+      await expectRest(world, 20_000);
+      const bob = await world.client(['fe-2'], { user: 'bob' });
+      const links = between(['fe-1', 'rm-4', 'rm-5'], ['fe-2', 'rm-1', 'rm-2', 'rm-3']);
+      cut(world, links, 0);
+      expect(await call('put', 'a')).to.equal('done');
+      expect(await call(operation, 'a', bob)).to.equal(refusal);
+      mend(world, links);
+      await expectRest(world, 20_000);
+      expect(await call(operation, 'a', bob)).to.be.oneOf(['done', 1]);
     });
 
   it('sees the earlier updates of its burst', async () => {
