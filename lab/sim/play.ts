@@ -333,18 +333,21 @@ class Run {
 
   async #finishTickets(): Promise<void> {
     if (this.#inspector === null || this.#problems.length > 0) return;
+    await this.#world.until(this.#awaitLateBreaks());
     this.#problems.push(...(await this.#world.until(this.#inspector.finish())));
     await this.#world.until(this.#reachesRest());
   }
 
   async #finishTransactions(): Promise<void> {
     if (this.#clerks === null || this.#problems.length > 0) return;
+    await this.#world.until(this.#awaitLateBreaks());
     await this.#world.until(this.#clerks.playAtRest());
     if (await this.#world.until(this.#reachesRest())) this.#problems.push(...this.#clerks.finish());
   }
 
   async #finishFolders(): Promise<void> {
     if (this.#archivists === null || this.#problems.length > 0) return;
+    await this.#world.until(this.#awaitLateBreaks());
     await this.#world.until(this.#archivists.playAtRest());
     if (await this.#world.until(this.#reachesRest()))
       this.#problems.push(...(await this.#world.until(this.#archivists.finish())));
@@ -475,10 +478,7 @@ class Run {
     if (this.#problems.length > 0) return;
     if (this.#plan.healsInTwoSteps && this.#world.replicas.length >= 3) {
       // The death must be the only fault. A late break of an earlier cut would isolate the victim first (rule A16).
-      if (this.#world.network.hasPendingBreaks) {
-        await scene.waitFor(() => !this.#world.network.hasPendingBreaks, CONVERGENCE_MS);
-        await this.#healAll(scene);
-      }
+      await this.#awaitLateBreaks();
       const victim = this.#random.pick(this.#world.replicas);
       this.#problems.push(
         ...(await killUnderLoad(this.#world, victim, this.#players, this.#steps, this.#random)),
@@ -490,6 +490,14 @@ class Run {
     if (problem !== null) this.#problems.push(`nothing shrinks in ${tookMs} ms: ${problem}`);
     const excess = this.#plan.hasLargeValues ? await awaitSmallLogs(this.#world) : null;
     if (excess !== null) this.#problems.push(`at rest: ${excess}`);
+  }
+
+  /** Waits until no mended cut can still break a connection. Only then is each `auto` read sure to be fresh. */
+  async #awaitLateBreaks(): Promise<void> {
+    const { network } = this.#world;
+    if (this.#scene === null || !network.hasPendingBreaks) return;
+    await this.#scene.waitFor(() => !network.hasPendingBreaks, CONVERGENCE_MS);
+    await this.#healAll(this.#scene);
   }
 
   async #healAllButOne(scene: SimulatedScene, last: ReplicaHost): Promise<void> {

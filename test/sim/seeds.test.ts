@@ -34,7 +34,7 @@ const EARLIER_REGRESSIONS = new Map([
   [7488, 'does the same while only one branch lacks that update'],
 ]);
 
-const SEED_WITH_ALL_CLIENTS = 822;
+const SEEDS_WITH_ALL_CLIENTS = new Set([822, 1435]);
 
 const REGRESSIONS = new Map([
   ...EARLIER_REGRESSIONS,
@@ -42,13 +42,14 @@ const REGRESSIONS = new Map([
   [69, 'serves queries after the row check of a logged call and a stop'],
   [291, 'marks the second body of a retry that meets an upgraded branch'],
   [866, 'compares a device only with a replica that has the last updates'],
-  [SEED_WITH_ALL_CLIENTS, 'does the same while only a branch has those updates'],
+  [822, 'does the same while only a branch has those updates'],
+  [1435, 'expects fresh checks only after an earlier cut has broken its connections'],
   [1578, 'reports a whole table in the feed of a replica that lacks this table'],
   [1817, 'replays a record after the dropped origins that its dependencies omit'],
 ]);
 
 function planOf(seed: number): Plan {
-  if (seed === SEED_WITH_ALL_CLIENTS) return drawPlan(seed);
+  if (SEEDS_WITH_ALL_CLIENTS.has(seed)) return drawPlan(seed);
   // Further devices and clients would change the schedule in which these seeds have failed.
   const plan = { ...drawPlan(seed), hasShops: false, hasFolders: false };
   return EARLIER_REGRESSIONS.has(seed) && plan.edition > 2 ? { ...plan, edition: 2 } : plan;
