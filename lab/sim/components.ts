@@ -29,7 +29,7 @@ export const WORLD_COMPONENTS: WorldComponents = {
 export async function makeComponents(): Promise<PlayComponents> {
   return {
     ...WORLD_COMPONENTS,
-    deviceSqlite: await loadSqlJsModule(2),
+    loadDeviceSqlite: () => loadSqlJsModule(2),
     services: {
       kv: await simulated(kv, NO_SOURCE),
       movies: await simulated(movies, movieSource),

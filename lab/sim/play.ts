@@ -60,7 +60,8 @@ export interface SimulatedService {
 }
 
 export interface PlayComponents extends WorldComponents {
-  readonly deviceSqlite: SqlJs;
+  /** Each seed gets a new instance, because crashed tabs leave their databases open and would fill a shared one. */
+  readonly loadDeviceSqlite: () => Promise<SqlJs>;
   /** Each service in its oldest edition. */
   readonly services: Readonly<Record<Plan['service'], SimulatedService>>;
   readonly laterEditions: Readonly<
@@ -101,12 +102,13 @@ const FINAL_TIMEOUT_MS = 10_000;
 const STEPS_WITHOUT_ONE = 6;
 
 /** Never throws for what goes wrong in the cluster: that is in the report. */
-export function playSeed(
+export async function playSeed(
   seed: number,
   components: PlayComponents,
   options: PlayOptions,
 ): Promise<PlayReport> {
-  return new Run({ ...drawPlan(seed), ...options.plan }, components, options).play();
+  const plan = { ...drawPlan(seed), ...options.plan };
+  return new Run(plan, components, await components.loadDeviceSqlite(), options).play();
 }
 
 class Run {
@@ -136,7 +138,12 @@ class Run {
   #convergenceMs = 0;
   #endMs = 0;
 
-  constructor(plan: Plan, components: PlayComponents, { trace, hasKey = false }: PlayOptions) {
+  constructor(
+    plan: Plan,
+    components: PlayComponents,
+    deviceSqlite: SqlJs,
+    { trace, hasKey = false }: PlayOptions,
+  ) {
     const { initialState, outside, ...variants } = simulatedServiceOf(plan, components);
     const hasRule = plan.hasTenants || (plan.hasRows && plan.service === 'boards');
     const plain = hasRule ? variants.serviceWithTenants : variants.service;
@@ -157,7 +164,7 @@ class Run {
     };
     const olderProtocol = olderProtocolOf(plan);
     this.#plan = plan;
-    this.#deviceSqlite = components.deviceSqlite;
+    this.#deviceSqlite = deviceSqlite;
     const storage = new SeededRandom(seed).child('storage');
     this.#world = new World(
       {

@@ -176,6 +176,17 @@ describe('a seed', function () {
     expect(death?.at).to.be.at.least(breaksAtMs);
   });
 
+  it('passes although the devices of earlier seeds have filled their SQLite', async () => {
+    const components = await makeComponents();
+    const earlier = await components.loadDeviceSqlite();
+    expect(() => {
+      for (;;) void new earlier.Database();
+    }).to.throw('out of memory');
+    const { problems, features } = await playSeed(1121, components, { trace: false });
+    expect(features).to.include('predicted rows');
+    expect(problems).to.deep.equal([]);
+  });
+
   it('plays the same run with and without a trace', async () => {
     const [traced, plain] = [await play({ trace: true }), await play({ trace: false })];
     expect(traced.events.length).to.be.greaterThan(200);
