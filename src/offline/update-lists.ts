@@ -12,6 +12,10 @@ import {
 } from './log/state.js';
 import { QueueCursor } from './log/queue-cursor.js';
 
+/** A retired branch resubmits its updates when it returns (rule K7), so a new entry could double one. */
+const AFTER_BRANCHES =
+  'wait until each absent branch has returned, because it may still bring them; then check the data, and enter them again only if they are missing';
+
 type Lists = Pick<StoreStatus, 'pending' | 'waiting' | 'failed' | 'lost'>;
 
 function asCalled<Update extends StoredUpdate>(update: Update): Update {
@@ -50,7 +54,7 @@ export class UpdateLists {
       lost: frozen([...lost]),
     };
     const count = lost.reduce((sum, each) => sum + each.count, 0);
-    const message = `after a restore, or a lost or damaged disk, the cluster lacks ${count} of this user's earlier updates, whose contents this device no longer has: check the data, and enter them again`;
+    const message = `after a restore, or a lost or damaged disk, the cluster lacks ${count} of this user's earlier updates, whose contents this device no longer has: ${state.hasUsedBranch ? AFTER_BRANCHES : 'check the data, and enter them again'}`;
     if (count === 0) this.#error = null;
     else if (message !== this.#error?.message) this.#error = new HearsayError('EXPIRED', message);
     return this.#lists;

@@ -121,6 +121,47 @@ describe("a store whose updates have died with a branch's disk", function () {
       SITES,
     ));
 
+  const ABSENCES: Record<string, [leave: Step, comeBack: Step]> = {
+    'a branch that was retired while it was away': [
+      async ({ world }) => world.until((await world.client(['fe-1'])).retire('br-1')),
+      async ({ world }) => {
+        mend(world, LINK);
+        await world.pause(30_000);
+      },
+    ],
+    'the old disk': [
+      async (scene) => {
+        await loseDisk(scene);
+        await replace(scene);
+      },
+      async (scene) => {
+        await scene.world.replica('br-1').shutDown();
+        if (oldDisk !== null) scene.world.replica('br-1').putBack(oldDisk);
+        await replace(scene);
+      },
+    ],
+  };
+
+  for (const [absent, [leave, comeBack]] of Object.entries(ABSENCES))
+    it(`warns against entering erased updates again while ${absent} may bring them`, () =>
+      Scene.play(
+        [
+          open,
+          sellAlone(3),
+          () => tab.store.erase(),
+          leave,
+          async (scene) => {
+            const { status } = (await scene.open()).store;
+            await scene.becomes('the report', () => status.get().error !== null);
+            expect(status.get().error?.message).to.include('wait until each absent branch');
+            expect(await scene.item()).to.include({ sold: 1 });
+          },
+          comeBack,
+          async (scene) => expect(await scene.item()).to.include({ sold: 4 }),
+        ],
+        SITES,
+      ));
+
   it('waits at another site, and sends nothing again, while the branch is only cut off', () =>
     Scene.play(
       [

@@ -34,7 +34,7 @@ const EARLIER_REGRESSIONS = new Map([
   [7488, 'does the same while only one branch lacks that update'],
 ]);
 
-const SEEDS_WITH_ALL_CLIENTS = new Set([822, 1435]);
+const SEEDS_WITH_ALL_CLIENTS = new Set([822, 1435, 1830]);
 
 const REGRESSIONS = new Map([
   ...EARLIER_REGRESSIONS,
@@ -46,6 +46,10 @@ const REGRESSIONS = new Map([
   [1435, 'expects fresh checks only after an earlier cut has broken its connections'],
   [1578, 'reports a whole table in the feed of a replica that lacks this table'],
   [1817, 'replays a record after the dropped origins that its dependencies omit'],
+  [
+    1830,
+    'executes the updates of a returning branch once, although a device has reported them as lost',
+  ],
 ]);
 
 function planOf(seed: number): Plan {

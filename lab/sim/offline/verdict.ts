@@ -31,6 +31,8 @@ export interface Verdict {
 
 export function judgeLedger(ledger: Ledger, final: FinalState): Verdict {
   for (const update of ledger.updates.values()) {
+    // The device's report is no refusal, so such an update must take effect once, like any done update.
+    if (isLeftAtRetiredBranch(ledger, update, final)) update.failure = null;
     checkEffect(ledger, update, final.marks[update.key] ?? 0);
     for (const failure of update.failures) checkFailure(ledger, { ...update, failure }, final);
   }
@@ -62,6 +64,16 @@ export function checkExecutions(ledger: Ledger, clockSkewMs: number): void {
 /** As in a history, a forced update and an update with two copies are never lost. */
 const lossOf = ({ isForced, sent }: MarkUpdate, { losses }: FinalState): Loss | undefined =>
   isForced || sent === null ? undefined : losses.get(idOf(sent));
+
+/** Whether only a retired branch had this erased update, and no restore has undone it. That branch resubmits it on its return (rules K7, K13). */
+const isLeftAtRetiredBranch = (
+  { backedUp }: Ledger,
+  update: MarkUpdate,
+  final: FinalState,
+): boolean =>
+  update.isErased &&
+  (backedUp === null || update.key in backedUp) &&
+  lossOf(update, final) === 'retired unreachable';
 
 /** Returns what the client may conclude. A stored update that is not listed at the end counts as done. */
 function fateOf(update: MarkUpdate): 'done' | 'refused' | 'unknown' | 'rejected' | 'withdrawn' {
@@ -109,9 +121,11 @@ function checkFailure(ledger: Ledger, update: Failed, final: FinalState): void {
   else ledger.count(`${outcome} (${cause})`);
 }
 
-function causeOfLoss({ backedUp }: Ledger, update: Failed, final: FinalState): string | null {
+function causeOfLoss(ledger: Ledger, update: Failed, final: FinalState): string | null {
+  const { backedUp } = ledger;
   const { key, failure, claimsAtMs } = update;
   if (update.isErased && lossOf(update, final) === 'lost disk') return 'lost disk';
+  if (isLeftAtRetiredBranch(ledger, update, final)) return 'retired branch';
   if (backedUp === null) return null;
   if (failure.outcome === 'refused') return key in backedUp ? null : 'lost';
   return (claimsAtMs[0] as number) < final.nowMs - PROMISED_MS ? 'too old at a restore' : null;
