@@ -85,6 +85,43 @@ describe('a store that returns after weeks', function () {
     });
   }
 
+  for (const [title, calls, item] of [
+    ['sales', sales, { sold: 20 }],
+    ['a created item', created, { label: 'new' }],
+  ] as const)
+    it(`shows ${title} that one replica has forgotten, once another proves that they never arrived`, () =>
+      Scene.play(
+        [
+          leaveAfter(calls, false),
+          90 * DAY_MS,
+          workAndRestart,
+          async (scene) => {
+            const tab = scene.newTab();
+            tab.loses = ['failed'];
+            tab.change = (message) =>
+              message.kind === 'answered' && message.receipts !== undefined
+                ? {
+                    ...message,
+                    receipts: { ...message.receipts, sinceMs: scene.world.scheduler.wallMs() },
+                  }
+                : message;
+            await scene.open({}, tab);
+            const shown = tab.watch();
+            await scene.becomes('an answer', () => shown.at(-1)?.guarantee === 'fresh');
+            expect(shown.at(-1)?.value).not.to.include(item);
+            // The sender now gets true receipts, and the watch gets no further answer.
+            tab.loses = [];
+            tab.change = (message) =>
+              message.kind === 'answered' && message.includes !== undefined
+                ? { kind: 'moved' }
+                : message;
+            for (const id of ids) expect(await tab.store.outcome(id)).to.include(done);
+            expect(shown.at(-1)?.value).to.include(item);
+          },
+        ],
+        SMALL,
+      ));
+
   it('gets the refusal of a forced update', () =>
     Scene.play(
       [

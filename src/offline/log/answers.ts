@@ -195,11 +195,13 @@ export function includeDone(state: StoreState, done: Done, predict: Predict): vo
   }
 }
 
-/** Notes that no answer includes an update that has failed, because the update returns to the queue. */
-export function exclude({ answers }: StoreState, n: number): void {
-  for (const [key, answer] of answers)
-    if (answer.ahead.includes(n))
-      answers.set(key, { ...answer, ahead: answer.ahead.filter((each) => each !== n) });
+/** Notes that no answer includes an update that has failed or is void, because the store sends that update again. */
+export function exclude(state: StoreState, n: number): void {
+  for (const [key, answer] of state.answers) {
+    if (!answer.ahead.includes(n)) continue;
+    state.answers.set(key, { ...answer, ahead: answer.ahead.filter((each) => each !== n) });
+    state.rollbacks++;
+  }
 }
 
 function withDone(answer: CachedAnswer, done: Done, predict: Predict): CachedAnswer {

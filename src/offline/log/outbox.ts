@@ -4,6 +4,7 @@ import { assert } from '../../base/assert.js';
 import { laterStamp } from '../../timestamp/stamp.js';
 import type { QueuedUpdate } from '../api.js';
 import { noteDone } from '../sending/call-order.js';
+import { exclude } from './answers.js';
 import { takeCallTime } from './call-times.js';
 import { remember } from './done.js';
 import { describeIfFailed, fail, failureOfDependant, list } from './failures.js';
@@ -134,6 +135,8 @@ export function report(
     if (pending === undefined || serial <= (pending.renewedAt ?? 0)) continue;
     if (attempt.kind === 'void') {
       Object.assign(pending, UNSENT, { claim: undefined, renewedAt: state.claims });
+      // Another replica may have forgotten the update, so its answer has counted the update as included.
+      exclude(state, attempt.n);
       isBehind = true;
       continue;
     }
