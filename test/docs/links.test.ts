@@ -36,7 +36,7 @@ describe('links and citations', () => {
       expect(links.length, page).to.be.greaterThan(1);
       for (const [, name, file = ''] of links) {
         const declaration = new RegExp(
-          `^(export function | {2})${name}\\(.*[{(]$|^export function ${name}\\($`,
+          `^(export (async )?function | {2})${name}\\(.*[{(]$|^export (async )?function ${name}\\($`,
           'm',
         );
         expect(declaration.test(read(file)), `${page}: ${name} in ${file}`).to.equal(true);
