@@ -42,9 +42,12 @@ const IDLE_BYTES = 512 * 1024 * 1024;
 const WARM_UP = `WITH RECURSIVE n (i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 100)
   SELECT i % 7, count(*), sum(i) FROM n WHERE i || '' > '1' GROUP BY 1 ORDER BY 3 LIMIT 1`;
 
-/** A busy main thread notices nothing, so another thread waits for the end of the replica. */
-const LIFELINE = `try { require('node:fs').readSync(${LIFELINE_FD}, Buffer.alloc(1)); }
-  finally { process.kill(process.pid, 'SIGKILL'); }`;
+/**
+ * A busy main thread notices nothing, so another thread waits for the end of the replica. That thread must not block in a
+ * read, because an exit of this process waits for it.
+ */
+const LIFELINE = `new (require('node:net').Socket)({ fd: ${LIFELINE_FD}, writable: false })
+  .on('error', () => {}).on('close', () => process.kill(process.pid, 'SIGKILL')).resume();`;
 
 const channel = process.send?.bind(process);
 // The service's file must not take this process for a worker of its own program.

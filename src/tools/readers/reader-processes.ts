@@ -31,8 +31,9 @@ const RETRY_MS = 60_000;
 const SECRETS =
   /^(?:HEARSAY_(?:CLUSTER_KEY|TOKEN_KEY|TOKEN|PROXY)|PG(?:PASSWORD|PASSFILE|SSLKEY)|AWS_(?:ACCESS_KEY_ID|SECRET_ACCESS_KEY|SESSION_TOKEN|WEB_IDENTITY_TOKEN_FILE|SHARED_CREDENTIALS_FILE))$/;
 
-/** These options of Node.js would make a reader wait for a debugger, or read the omitted variables again. */
-const OPTIONS_OF_REPLICA = /^--(?:inspect|env-file)/;
+/** These options of Node.js would make a reader wait for a debugger, read the omitted variables again, or run other code. */
+const OPTIONS_OF_REPLICA =
+  /^(?:--(?:inspect|debug|env[-_]file|eval|print|input[-_]type)|-(?:e|p|pe)$)/;
 
 interface Job {
   readonly view: ByteSource;
@@ -183,16 +184,22 @@ export class ReaderProcesses implements Readers {
   }
 }
 
+/** A value may be the word after its option. Node.js would run a value without its option as the program. */
+export function optionsForReader(words: readonly string[]): string[] {
+  let isKept = true;
+  return words.filter((word) => {
+    if (word.startsWith('-')) isKept = !OPTIONS_OF_REPLICA.test(word);
+    return isKept;
+  });
+}
+
 function forkReader(environment: Environment): ChildProcess {
   const child = fork(READER_MAIN, [], {
     stdio: ['ignore', 'inherit', 'inherit', 'pipe', 'pipe', 'ipc'],
     serialization: 'advanced',
     env: Object.fromEntries(Object.entries(environment).filter(([name]) => !SECRETS.test(name))),
     // V8 cannot optimize a statement that is already running, so it must compile SQLite well at once.
-    execArgv: [
-      ...process.execArgv.filter((option) => !OPTIONS_OF_REPLICA.test(option)),
-      '--no-liftoff',
-    ],
+    execArgv: [...optionsForReader(process.execArgv), '--no-liftoff'],
   });
   // If memory runs out, Linux then ends the reader before the replica.
   orElse(() => writeFileSync(`/proc/${child.pid}/oom_score_adj`, '1000'), undefined);

@@ -9,6 +9,7 @@ import type { HearsayError } from '../../../src/base/errors.js';
 import type { ConsoleClient } from '../../../src/client/api.js';
 import { longQueriesIn } from '../../../src/client/status/long-queries.js';
 import { connect } from '../../../src/index.js';
+import { optionsForReader } from '../../../src/tools/readers/reader-processes.js';
 import { HearsayProcess, isAlive, until } from '../cli/hearsay-process.js';
 import { runCommand } from '../cli/run-command.js';
 
@@ -221,21 +222,49 @@ describe('a replica whose readers cannot load the service', () => {
     rmSync(folder, { recursive: true });
   });
 
-  it('warns, and runs long queries on its thread', async () => {
-    const [file, gate] = [join(folder, 'shop.mjs'), join(folder, 'gate')];
-    const onlyOnce = `if (existsSync(${JSON.stringify(gate)})) throw new Error('the port is taken');
-      writeFileSync(${JSON.stringify(gate)}, '');`;
-    writeFileSync(file, `${source('first')}${onlyOnce}`);
-    const server = new HearsayProcess(
-      ...['serve', '--name', 'a', '--init', '--service', file, '--data', folder],
-      ...['--listen', '127.0.0.1:0', '--client-listen', '127.0.0.1:0'],
-    );
-    const [, door = ''] = await server.untilSaid(/-fe: is ready at ws:..(\S+)/);
-    const ann = await connect([door], { user: 'ann', timeoutMs: 120_000 });
-    const { value } = await ann.query('report', { gate });
-    await ann.close();
-    expect(value).to.include({ sales: 12_000 });
-    expect(Number(await readFile(`${gate}.pid`, 'utf8'))).to.equal(server.pid);
-    await server.untilSaid(/long queries block this replica, .*the port is taken/);
+  for (const [end, cause] of [
+    ["throw new Error('the port is taken')", 'the port is taken'],
+    ['process.exit(7)', 'exit status 7'],
+    ['await new Promise(() => setImmediate(() => process.exit(0)))', 'exit status 0'],
+    ["await new Promise(() => setImmediate(() => { throw new Error('late'); }))", 'exit status 1'],
+  ] as const)
+    it(`warns, and runs long queries on its thread, after ${end}`, async () => {
+      const data = mkdtempSync(join(folder, 'data-'));
+      const [file, gate] = [join(data, 'shop.mjs'), join(data, 'gate')];
+      const onlyOnce = `if (existsSync(${JSON.stringify(gate)})) ${end};
+        writeFileSync(${JSON.stringify(gate)}, '');`;
+      writeFileSync(file, `${source('first')}${onlyOnce}`);
+      const server = new HearsayProcess(
+        ...['serve', '--name', 'a', '--init', '--service', file, '--data', data],
+        ...['--listen', '127.0.0.1:0', '--client-listen', '127.0.0.1:0'],
+      );
+      const [, door = ''] = await server.untilSaid(/-fe: is ready at ws:..(\S+)/);
+      const ann = await connect([door], { user: 'ann', timeoutMs: 120_000 });
+      const { value } = await ann.query('report', { gate });
+      await ann.close();
+      expect(value).to.include({ sales: 12_000 });
+      expect(Number(await readFile(`${gate}.pid`, 'utf8'))).to.equal(server.pid);
+      await server.untilSaid(new RegExp(`long queries block this replica, .*${cause}`));
+      await HearsayProcess.endAll();
+    });
+});
+
+describe("a reader's options of Node.js", () => {
+  const kept = (line: string): string => optionsForReader(line.split(' ')).join(' ');
+
+  it('lack an omitted option together with its value, in each spelling', () => {
+    for (const omitted of [
+      '--env-file .env',
+      '--env-file=.env',
+      '--env_file .env --env-file-if-exists .env.local',
+      '--inspect --inspect-port 9230',
+      '--input-type module -e start()',
+    ])
+      expect(kept(`${omitted} --no-warnings ${omitted}`), omitted).to.equal('--no-warnings');
+  });
+
+  it('have the other options with their values', () => {
+    const line = '--import tsx -r ./trace.cjs --max-old-space-size=4096 --preserve-symlinks';
+    expect(kept(`--inspect ${line}`)).to.equal(line);
   });
 });
