@@ -193,15 +193,15 @@ describe('front ends behind nginx', () => {
     }
   });
 
-  it('refuse the proxy if they require no tokens, and warn of other proxies', async () => {
+  it('refuse every proxy if they require no tokens', async () => {
     const open = await ProcessCluster.start({ replicas: 1, frontends: 1 });
     const proxy = await startNginx({ frontends: open.urls });
     try {
       const answer = await fetch(`http://${open.addressOf('fe-1')}/v1/key`, {
         headers: { Via: '1.1 proxy' },
       });
-      expect(answer.status).to.equal(200);
-      await open.part('fe-1').says(/seems to come from a proxy.*--token-key/);
+      expect(answer.status).to.equal(403);
+      await open.part('fe-1').says(/was refused: the header via shows a proxy.*--token-key/);
       const refusal = await curl(proxy, '/v1/update/set', '-d', '{"key": "a", "value": 1}');
       expect(refusal).to.match(/^HTTP\/2 403[^]*--token-key/);
       const failure = await connect(proxy.url, { ca: proxy.ca, timeoutMs: 1000 }).catch(String);

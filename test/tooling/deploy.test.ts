@@ -84,7 +84,7 @@ describe('deploy/nginx-tenants.conf', () => {
       (read(file).match(/^ *(?!server|proxy_pass|log_format)[a-z].*;$/gm) ?? []).map((line) =>
         line.trim(),
       );
-    expect(settingsOf('deploy/nginx.conf')).to.include('proxy_set_header Hearsay-Public 1;');
+    expect(settingsOf('deploy/nginx.conf')).to.include('proxy_set_header Host $host;');
     expect(settingsOf('deploy/nginx-tenants.conf')).to.include.members(
       settingsOf('deploy/nginx.conf'),
     );

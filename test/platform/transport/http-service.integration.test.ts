@@ -69,27 +69,40 @@ describe('the HTTP service of a listener', () => {
     expect(await post('/v1', '')).to.equal(null);
   });
 
-  it("objects to a browser's GET under a foreign name, which has no Origin", async () => {
+  async function get(host: string, headers: string[] = [], version = '1.1'): Promise<string> {
     answer = async ({ objection }) => json(objection);
-    const get = async (host: string, ...headers: string[]): Promise<string> => {
-      const peer = await RawPeer.connect(listener.address);
-      const head = ['GET /v1/watch/get HTTP/1.1', `Host: ${host}`, 'Connection: close', ...headers];
-      peer.socket.write(`${head.join('\r\n')}\r\n\r\n`);
-      await peer.closed();
-      return peer.text;
-    };
+    const peer = await RawPeer.connect(listener.address);
+    const head = [`GET /v1/watch/get HTTP/${version}`, `Host: ${host}`, 'Connection: close'];
+    peer.socket.write(`${[...head, ...headers].join('\r\n')}\r\n\r\n`);
+    await peer.closed();
+    return peer.text;
+  }
+  const atOwnPort = (host: string): string => listener.address.replace('127.0.0.1', host);
+
+  it("objects to a browser's GET under a foreign name, which has no Origin", async () => {
     const browser = 'Accept-Language: en';
     const setByPage = ['User-Agent: curl', 'X-Forwarded-For: 192.0.2.1'];
-    expect(await get('other.example', browser, ...setByPage)).to.include(
+    expect(await get(atOwnPort('other.example'), [browser, ...setByPage])).to.include(
       'lists them: http://other.example',
     );
-    for (const host of ['localhost:7100', '0.0.0.0:7100', '[::]:7100', 'listed.example'])
-      expect(await get(host, browser), host).to.match(/null$/);
-    expect(await get('alias.example'), 'curl').to.match(/null$/);
+    for (const host of ['localhost', '0.0.0.0', '[::]', 'listed.example'])
+      expect(await get(atOwnPort(host), [browser]), host).to.match(/null$/);
+    expect(await get(atOwnPort('alias.example')), 'curl').to.match(/null$/);
     expect(
-      await get('alias.example', 'Accept-Language: *', 'Sec-Fetch-Mode: cors'),
+      await get(atOwnPort('alias.example'), ['Accept-Language: *', 'Sec-Fetch-Mode: cors']),
       'Node',
     ).to.match(/null$/);
+  });
+
+  it('objects to each sign of a proxy, but not to a local relay', async () => {
+    for (const header of ['X-Forwarded-For', 'Forwarded', 'Via', 'X-Real-IP'])
+      expect(await get(listener.address, [`${header}: 192.0.2.1`])).to.match(
+        new RegExp(`the header ${header} shows a proxy.*--token-key`, 'i'),
+      );
+    expect(await get(listener.address, [], '1.0')).to.include('HTTP/1.0 shows a proxy');
+    for (const host of ['api.example.com', 'listed.example:8080'])
+      expect(await get(host), host).to.include('the header Host shows a proxy');
+    expect(await get('localhost:5173')).to.match(/null$/);
   });
 
   it('is told of a body that is too long, and its answer arrives', async () => {

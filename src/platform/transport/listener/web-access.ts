@@ -16,9 +16,6 @@ const PROXY_HEADERS = [
   'x-real-ip',
 ];
 
-/** A proxy sets this header so that a front end without tokens refuses its requests. */
-const PUBLIC_HEADER = 'hearsay-public';
-
 const UNPROTECTED =
   'this front end requires no tokens, so every client of the proxy could act as the administrator: ' +
   'start it with --token-key FILE, or with --insecure if the proxy authenticates clients';
@@ -27,7 +24,6 @@ export class WebAccess {
   readonly #policy: WebPolicy;
   readonly #report: (kind: RejectedConnection, what: string) => void;
   readonly #proxies: BlockList | null;
-  #hasWarned = false;
 
   constructor(policy: WebPolicy, report: (kind: RejectedConnection, what: string) => void) {
     const { trustedProxies = [] } = policy;
@@ -69,17 +65,23 @@ export class WebAccess {
   }
 
   #objectionToProxy(request: IncomingMessage): string | null {
-    if (PUBLIC_HEADER in request.headers) {
-      this.#report('unprotected', `a request from a public proxy was refused; ${UNPROTECTED}`);
-      return UNPROTECTED;
-    }
-    // A bare `proxy_pass` of nginx adds no header. Before 1.29.7 it speaks HTTP/1.0, and later ones leave no sign.
-    if (!this.#hasWarned && (proxyHostOf(request) !== null || request.httpVersion === '1.0')) {
-      this.#hasWarned = true;
-      this.#report('unprotected', `a request seems to come from a proxy; ${UNPROTECTED}`);
-    }
-    return null;
+    const sign = signOfProxy(request);
+    if (sign === null) return null;
+    const objection = `${sign} shows a proxy, and ${UNPROTECTED}`;
+    this.#report('unprotected', `a request was refused: ${objection}`);
+    return objection;
   }
+}
+
+function signOfProxy(request: IncomingMessage): string | null {
+  const { headers, httpVersion, socket } = request;
+  const header = PROXY_HEADERS.find((name) => name in headers);
+  if (header !== undefined) return `the header ${header}`;
+  // A bare `proxy_pass` of nginx adds no header. Before 1.29.7 it speaks HTTP/1.0, and later ones leave no sign.
+  if (httpVersion === '1.0') return 'HTTP/1.0';
+  // A local program may know this machine under any name, but it dials this port.
+  const isDirect = !hasForeignName(request) || portOf(headers.host) === socket.localPort;
+  return isDirect ? null : 'another name and port in the header Host';
 }
 
 /** Returns the host that the client dialled if the request shows signs of a proxy, else null. */
@@ -123,11 +125,10 @@ function reboundPage(
 
 /**
  * Recognizes the GET of an `http://` page to its own origin, so that programs may keep using any name. A page can
- * neither remove Accept-Language nor add Sec-Fetch-Mode. Node's fetch sends both, and only a proxy speaks HTTP/1.0.
+ * neither remove Accept-Language nor add Sec-Fetch-Mode. Node's fetch sends both.
  */
-const isPlainPageGet = ({ method, headers, httpVersion }: IncomingMessage): boolean =>
+const isPlainPageGet = ({ method, headers }: IncomingMessage): boolean =>
   method !== 'POST' &&
-  httpVersion !== '1.0' &&
   'accept-language' in headers &&
   !['origin', 'upgrade', 'sec-fetch-mode'].some((name) => name in headers);
 
@@ -145,6 +146,8 @@ function ipOfHop(hop: string): string {
 }
 
 const hostOf = (header = ''): string | undefined => parseUrl(`http://${header}`)?.host;
+
+const portOf = (header = ''): number => Number(/:(\d+)$/.exec(header)?.[1] ?? 80);
 
 const isLoopbackIp = (address: string): boolean => isLoopbackHost(address.replace('::ffff:', ''));
 
