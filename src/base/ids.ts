@@ -86,14 +86,24 @@ export function memberOf(origin: Origin): MemberId | null {
 }
 
 /**
- * The id of a cluster that begins with a backup of another one: `old.x7`, and `old.b8` after the next time. Each further
- * part marks a cluster whose branches refill the new cluster (rule L6).
+ * The id of a cluster that begins with a backup of another one: `old.x7-TIME`, and `old.b8-TIME` after the next time. Each
+ * further part marks a cluster whose branches refill the new cluster (rule L6).
  */
 export const clusterIdAfter = (
   earlier: string,
   nonce: string,
+  wallMs: number,
   marks: readonly string[] = [],
-): string => [firstClusterOf(earlier), nonce, ...marks].join('.');
+): string =>
+  [firstClusterOf(earlier), `${nonce}-${Math.ceil(wallMs / 1000).toString(36)}`, ...marks].join(
+    '.',
+  );
+
+/** Returns null if the id has no time of a restore. */
+export function restoredAtMs(clusterId: string): number | null {
+  const [, seconds] = /^[^.]*\.\w+-(\w+)/.exec(clusterId) ?? [];
+  return seconds === undefined ? null : 1000 * Number.parseInt(seconds, 36);
+}
 
 /** Distinguishes a cluster from the clusters that continue it, and from those that it continues. */
 export const markOfCluster = (clusterId: string): string =>

@@ -5,6 +5,7 @@ import { HearsayError } from '../base/errors.js';
 import { isContinued } from '../base/ids.js';
 import type { Random } from '../base/random.js';
 import type { Scheduler } from '../platform/ports/scheduler.js';
+import { isOfOtherCluster } from '../platform/runtime/key-numbers.js';
 import { pause } from '../platform/runtime/retry.js';
 import {
   keyText,
@@ -44,7 +45,11 @@ export class Preparer {
 
   constructor(init: PreparerInit) {
     this.#init = init;
-    this.#issuer = new UpdateIssuer(init);
+    this.#issuer = new UpdateIssuer({ ...init, clusterId: () => this.#clusterId });
+  }
+
+  get #clusterId(): string {
+    return this.#init.frontend()?.cluster.clusterId ?? UNKNOWN_CLUSTER;
   }
 
   /** Retries until the call's timeout. Preparing has no effect, so every error is definite. */
@@ -72,7 +77,7 @@ export class Preparer {
     { operation, args: given }: CallToPrepare,
     leftMs: () => number,
   ): Promise<PreparedUpdate> {
-    const { ask, session, frontend } = this.#init;
+    const { ask, session } = this.#init;
     const { user } = session;
     const lookup = { kind: 'client-lookup', operation, args: given, user } as const;
     const { args } = this.#hasLookup(operation)
@@ -87,13 +92,12 @@ export class Preparer {
     );
     const latest = laterStamp(time.latest, session.stamp);
     const { prev, alternative, stamp } = session;
-    const clusterId = frontend()?.cluster.clusterId ?? UNKNOWN_CLUSTER;
     return {
       operation,
       args,
       user,
       key: keyText(this.#issuer.issue(user, { latest, clockMs: time.clockMs })),
-      timestamp: seenText(clusterId, { prev, alternative, stamp, slot: null }),
+      timestamp: seenText(this.#clusterId, { prev, alternative, stamp, slot: null }),
     };
   }
 
@@ -123,7 +127,8 @@ export function readPrepared(update: PreparedUpdate, clusterId = UNKNOWN_CLUSTER
   }
   // A restored cluster knows the executed ids, but no timestamps.
   const { prev, alternative } = nothingSeen();
-  if (isContinued(cluster, clusterId)) return { ...stored, prev, alternative };
+  if (isContinued(cluster, clusterId) && !isOfOtherCluster(stored, clusterId))
+    return { ...stored, prev, alternative };
   const message = `the update was prepared at cluster ${cluster}, but this client uses ${clusterId}`;
   throw new HearsayError('INVALID', message);
 }

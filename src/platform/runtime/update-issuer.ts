@@ -11,7 +11,9 @@ import {
   type Stamp,
   ZERO_STAMP,
 } from '../../timestamp/stamp.js';
+import { UNKNOWN_CLUSTER } from '../../wire/messages/hello.js';
 import type { Scheduler } from '../ports/scheduler.js';
+import { isLastKeyNumber, keyBaseOf } from './key-numbers.js';
 import type { UpdateKey } from './session-text.js';
 
 /** A session ends after this time, because replicas keep its results and its gaps for as long as it lives. */
@@ -33,13 +35,23 @@ interface LastKey {
   stamp: Stamp;
 }
 
+export interface UpdateIssuerInit {
+  readonly scheduler: Scheduler;
+  readonly random: Random;
+  readonly clusterId: () => string;
+}
+
 export class UpdateIssuer {
-  readonly #init: { readonly scheduler: Scheduler; readonly random: Random };
+  readonly #init: UpdateIssuerInit;
   readonly #lastKeys = new Map<Owner, LastKey>();
-  #current: { readonly nonce: string; readonly untilMs: number } | null = null;
+  #current: {
+    readonly nonce: string;
+    readonly untilMs: number;
+    readonly clusterId: string;
+  } | null = null;
   #given = ZERO_STAMP;
 
-  constructor(init: { readonly scheduler: Scheduler; readonly random: Random }) {
+  constructor(init: UpdateIssuerInit) {
     this.#init = init;
   }
 
@@ -56,21 +68,25 @@ export class UpdateIssuer {
     const least = laterStamp(unlessAhead(last.stamp, time), seen);
     const isLater = compareStamps(this.#given, least) > 0;
     last.stamp = isLater ? this.#given : nextStamp(least, time.clockMs);
-    return { session: last.session, n: ++last.n, stamp: last.stamp };
+    if (isLastKeyNumber(++last.n)) this.#current = null;
+    return { session: last.session, n: last.n, stamp: last.stamp };
   }
 
   #lastKeyOf(owner: Owner): LastKey {
     const nowMs = this.#init.scheduler.monotonicMs();
     const isFull = this.#lastKeys.size >= LIMITS.issuerSessions;
-    if (this.#current === null || nowMs >= this.#current.untilMs || isFull) {
+    const clusterId = this.#init.clusterId();
+    if (this.#current?.clusterId !== clusterId || nowMs >= this.#current.untilMs || isFull) {
       // Sessions with one nonce use the same replicas, also the session without an owner.
       const nonce = nonceOf(newSessionId(this.#init.random, null));
-      this.#current = { nonce, untilMs: nowMs + SESSION_MS };
+      this.#current = { nonce, untilMs: nowMs + SESSION_MS, clusterId };
       this.#lastKeys.clear();
     }
     const last = this.#lastKeys.get(owner);
     if (last !== undefined) return last;
-    const first = { session: sessionFor(this.#current.nonce, owner), n: 0, stamp: ZERO_STAMP };
+    // No client gets a key of the session without an owner.
+    const n = owner === null || clusterId === UNKNOWN_CLUSTER ? 0 : keyBaseOf(clusterId);
+    const first = { session: sessionFor(this.#current.nonce, owner), n, stamp: ZERO_STAMP };
     this.#lastKeys.set(owner, first);
     return first;
   }

@@ -24,10 +24,10 @@ import type { ClientAnswer, ClientRequest } from '../frontend/admission.js';
 import { dataEvent, errorAnswer, eventStream, jsonAnswer } from './answers.js';
 import { changeStream } from './changes.js';
 import type { HttpOptions } from './request.js';
-import { keyOf } from './idempotency-key.js';
+import { expectKnownCluster, keyOf } from './idempotency-key.js';
 import { type UpdateIdentity, UpdateNumbers, type UpdateNumbersInit } from './sessions.js';
 
-export interface CallInit extends Omit<UpdateNumbersInit, 'stamps'> {
+export interface CallInit extends Omit<UpdateNumbersInit, 'stamps' | 'clusterId'> {
   readonly service: Service;
   readonly frontend: Pick<
     LocalClients,
@@ -62,11 +62,16 @@ export class Calls {
 
   constructor(init: CallInit) {
     this.#init = init;
-    this.#numbers = new UpdateNumbers({ ...init, stamps: () => init.frontend.stamps });
+    this.#numbers = new UpdateNumbers({
+      ...init,
+      stamps: () => init.frontend.stamps,
+      clusterId: () => init.frontend.clusterId,
+    });
   }
 
   /** Issues an idempotency key, which belongs to the token's user. */
   key(request: HttpRequest): HttpAnswer {
+    expectKnownCluster(this.#init.frontend.clusterId);
     const owner = request.visitor?.user ?? '';
     const { slot, stamp } = this.#seenBy(request, '', owner);
     const key = keyText(this.#numbers.key(slot, stamp, owner));
@@ -171,7 +176,7 @@ export class Calls {
   async update(call: HttpCall): Promise<HttpAnswer> {
     const { request, options } = call;
     const seen = this.#seenBy(request);
-    const key = keyOf(request, seen.stamp);
+    const key = keyOf(request, seen.stamp, this.#init.frontend.clusterId);
     if (key !== null && needsTrimming(seen)) await this.#trim(call, seen);
     const past = { prev: seen.prev, alternative: seen.alternative };
     const { hasLookup } = call.operation;

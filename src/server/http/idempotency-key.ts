@@ -2,20 +2,28 @@
 
 import { HearsayError } from '../../base/errors.js';
 import { expectOwnSession } from '../../base/session-owner.js';
-import { show } from '../../base/text/phrases.js';
 import type { HttpRequest } from '../../platform/ports/transport.js';
+import { isOfOtherCluster } from '../../platform/runtime/key-numbers.js';
 import { readKey } from '../../platform/runtime/session-text.js';
 import { compareStamps, type Stamp } from '../../timestamp/stamp.js';
+import { UNKNOWN_CLUSTER } from '../../wire/messages/hello.js';
 import type { UpdateIdentity } from './sessions.js';
 
+const OF_OTHER_CLUSTER =
+  'another cluster has issued this key, and may have run the update: read the state, and fetch a new key if the update is missing';
+
 /** Returns the update's id, or null without a key. `seen` is the greatest stamp that the session was shown. */
-export function keyOf({ headers, visitor }: HttpRequest, seen: Stamp): UpdateIdentity | null {
+export function keyOf(
+  { headers, visitor }: HttpRequest,
+  seen: Stamp,
+  clusterId: string,
+): UpdateIdentity | null {
   const text = headers['idempotency-key'];
   if (text === undefined) return null;
   const key = readKey(String(text));
   if (visitor) expectOwnSession(key.session, visitor.user);
-  const movedAt = headers['hearsay-moved-at'];
-  if (movedAt !== undefined) expectAfterMove(key.stamp, String(movedAt));
+  expectKnownCluster(clusterId);
+  if (isOfOtherCluster(key, clusterId)) throw new HearsayError('EXPIRED', OF_OTHER_CLUSTER);
   if (compareStamps(key.stamp, seen) > 0) return { answered: 0, ...key };
   // The update would lose against a value that the session has already read.
   const message =
@@ -24,15 +32,9 @@ export function keyOf({ headers, visitor }: HttpRequest, seen: Stamp): UpdateIde
   throw new HearsayError('INVALID', message);
 }
 
-/** A key names no cluster, and an import brings no ids. So an earlier key may have run at the tenant's former cluster. */
-function expectAfterMove({ physicalMs }: Stamp, movedAt: string): void {
-  if (!/^\d{1,11}$/.test(movedAt)) {
-    const message = `Hearsay-Moved-At must be the seconds since 1970, not ${show(movedAt)}: correct the proxy's route`;
-    throw new HearsayError('INVALID', message);
-  }
-  if (physicalMs >= Number(movedAt) * 1000) return;
-  const message =
-    'the key is older than the move to this cluster, so the update may have run at the former cluster: ' +
-    'read the state, and fetch a new key if the update is missing';
-  throw new HearsayError('EXPIRED', message);
+/** A key names its cluster, so a front end needs that name to issue or check a key. */
+export function expectKnownCluster(clusterId: string): void {
+  if (clusterId !== UNKNOWN_CLUSTER) return;
+  const message = 'this front end has not reached a replica yet: repeat the request';
+  throw new HearsayError('UNAVAILABLE', message, { definite: true });
 }

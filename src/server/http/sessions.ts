@@ -4,10 +4,13 @@ import { digestOf } from '../../base/digest.js';
 import { HearsayError } from '../../base/errors.js';
 import type { SessionId } from '../../base/ids.js';
 import { LIMITS } from '../../base/limits.js';
-import type { Random } from '../../base/random.js';
-import type { Scheduler } from '../../platform/ports/scheduler.js';
 import type { UpdateKey } from '../../platform/runtime/session-text.js';
-import { type ClusterTime, leadMs, UpdateIssuer } from '../../platform/runtime/update-issuer.js';
+import {
+  type ClusterTime,
+  leadMs,
+  UpdateIssuer,
+  type UpdateIssuerInit,
+} from '../../platform/runtime/update-issuer.js';
 import type { Stamp } from '../../timestamp/stamp.js';
 
 /** Each session uses one pair of replicas (rule A7), so several issuers spread the load. */
@@ -21,9 +24,7 @@ export interface UpdateIdentity extends UpdateKey {
   readonly answered: number;
 }
 
-export interface UpdateNumbersInit {
-  readonly scheduler: Scheduler;
-  readonly random: Random;
+export interface UpdateNumbersInit extends UpdateIssuerInit {
   readonly stamps: () => ClusterTime;
 }
 

@@ -3,7 +3,7 @@
 import { expect } from 'chai';
 import { HearsayError, reasonOf } from '../../../src/base/errors.js';
 import { formOf, type MadeUpdate } from '../../../src/frontend/state.js';
-import type { Origin } from '../../../src/base/ids.js';
+import { clusterIdAfter, markOfCluster, type Origin } from '../../../src/base/ids.js';
 import { LIMITS } from '../../../src/base/limits.js';
 import { SeededRandom } from '../../../src/base/random.js';
 import { Api, type ApiInit } from '../../../src/server/http/api.js';
@@ -14,6 +14,7 @@ import { ZERO_STAMP } from '../../../src/timestamp/stamp.js';
 import { VectorTimestamp } from '../../../src/timestamp/vector-timestamp.js';
 import { encodeBatch } from '../../../src/wire/history/batch.js';
 import { cursorText } from '../../../src/wire/history/cursor.js';
+import { UNKNOWN_CLUSTER } from '../../../src/wire/messages/hello.js';
 import { VirtualScheduler } from '../../../lab/sim/hosts/virtual-scheduler.js';
 import { passing } from '../../sim/passing.js';
 import { after, ask, type Asked } from './support.js';
@@ -132,21 +133,46 @@ describe('the HTTP service of a front end', () => {
     expect(frontend.asked).to.deep.equal([]);
   });
 
-  it("runs no key that is older than its tenant's move", async () => {
-    const api = apiOf('kv');
-    const key = await keyFrom(api);
-    const afterMove = (seconds: number | string) =>
-      ask(api, '/v1/update/add', {
+  describe('with a key of another cluster', () => {
+    async function outcomeAt(clusterId: string, key?: Readonly<Record<string, string>>) {
+      const headers = key ?? (await keyFrom(apiOf('kv')));
+      frontend = Object.assign(new FakeFrontend(), { clusterId });
+      const answer = await ask(apiOf('kv'), '/v1/update/add', {
         body: { key: 'c', amount: 1 },
-        headers: { ...key, 'hearsay-moved-at': String(seconds) },
+        headers,
       });
-    const expired = await afterMove(STAMP.physicalMs / 1000 + 1);
-    expect(errorOf(expired)).to.match(/^410 EXPIRED: the key is older than the move/);
-    expect(expired.body).to.include('"definite":false');
-    for (const wrong of ['2027-01-04', STAMP.physicalMs])
-      expect(errorOf(await afterMove(wrong))).to.match(/^400 INVALID: Hearsay-Moved-At must be/);
-    expect(frontend.asked).to.deep.equal([]);
-    expect((await afterMove(STAMP.physicalMs / 1000)).status).to.equal(200);
+      expect(frontend.asked).to.have.length(answer.status === 200 ? 1 : 0);
+      return answer.status === 200 ? 'runs' : `${errorOf(answer)} ${answer.body}`;
+    }
+
+    it("runs no update that the tenant's former cluster may have run", async () => {
+      expect(await outcomeAt('south')).to.match(/^410 EXPIRED: another cluster.*"definite":false/);
+    });
+
+    it('runs no update of a cluster that has kept running beside its restored copy', async () => {
+      const copy = clusterIdAfter('cluster-1', 'copy', STAMP.physicalMs - 1000);
+      expect(await outcomeAt(copy)).to.match(/^410 EXPIRED/);
+      expect(await outcomeAt('cluster-1')).to.match(/^410 EXPIRED/);
+    });
+
+    it('runs a key from before a restore, and a key of a branch that refills it', async () => {
+      const key = await keyFrom(apiOf('kv'));
+      const restored = clusterIdAfter('cluster-1', 'x', STAMP.physicalMs + 1000);
+      expect(await outcomeAt(restored, key)).to.equal('runs');
+      const marks = [markOfCluster('cluster-1')];
+      const refilled = clusterIdAfter('cluster-1', 'y', STAMP.physicalMs - 1000, marks);
+      expect(await outcomeAt(refilled, key)).to.equal('runs');
+    });
+
+    it('runs a key that names no cluster', async () => {
+      const key = { 'idempotency-key': `abcdefghijk.7.${STAMP.physicalMs}.0` };
+      expect(await outcomeAt('cluster-1', key)).to.equal('runs');
+    });
+
+    it('neither runs nor issues a key before it knows its cluster', async () => {
+      expect(await outcomeAt(UNKNOWN_CLUSTER)).to.match(/^503 UNAVAILABLE/);
+      expect(errorOf(await ask(apiOf('kv'), '/v1/key'))).to.match(/^503 UNAVAILABLE/);
+    });
   });
 
   it('passes on the choice of copies, and lets the stricter option win', async () => {

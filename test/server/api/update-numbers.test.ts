@@ -3,6 +3,7 @@ import { LIMITS } from '../../../src/base/limits.js';
 import { SeededRandom } from '../../../src/base/random.js';
 import { nonceOf } from '../../../src/base/session-owner.js';
 import { keyText, readKey } from '../../../src/platform/runtime/session-text.js';
+import { isOfOtherCluster } from '../../../src/platform/runtime/key-numbers.js';
 import { UpdateNumbers } from '../../../src/server/http/sessions.js';
 import { compareStamps, type Stamp, ZERO_STAMP } from '../../../src/timestamp/stamp.js';
 import { VirtualScheduler } from '../../../lab/sim/hosts/virtual-scheduler.js';
@@ -27,7 +28,15 @@ describe('ids of updates over HTTP', () => {
       scheduler,
       random: new SeededRandom(1),
       stamps: () => ({ latest, clockMs }),
+      clusterId: () => 'north',
     });
+  });
+
+  it('name their cluster in every key, also after a session has used up its numbers', () => {
+    const keys = Array.from({ length: 10_000 }, () => numbers.key(3, ZERO_STAMP, 'ann'));
+    expect(new Set(keys.map(({ session, n }) => `${session}:${n}`)).size).to.equal(keys.length);
+    expect(keys.some((key) => isOfOtherCluster(key, 'north'))).to.equal(false);
+    expect(keys.every((key) => isOfOtherCluster(key, 'south'))).to.equal(true);
   });
 
   it('count on in a few sessions, each later than all that was seen or done', () => {

@@ -45,7 +45,7 @@ export async function makeFirstIdentity(
   const { stateHash, filesHash, database, restored, verify } = await initial();
   await verify?.();
   if (wanted === null && restored !== undefined) throw new FatalError(NEEDS_ONE_FOUNDER);
-  const clusterId = wanted === undefined ? newClusterId(random, restored) : wanted;
+  const clusterId = wanted === undefined ? newClusterId(random, restored, wallMs) : wanted;
   const nonce = random.nonce(MEMBER_NONCE);
   const founder = { name, id: memberIdOf(name, nonce), address };
   const begun = clusterId === null ? EMPTY_SNAPSHOT : foundedState(founder, versions[1]);
@@ -73,11 +73,15 @@ export function makeJoinedIdentity(
 }
 
 /** The id of a restored cluster derives from the old id, so that clients recognise it. */
-function newClusterId(random: Random, restored: BeginningState['restored']): string {
+function newClusterId(
+  random: Random,
+  restored: BeginningState['restored'],
+  wallMs: number,
+): string {
   const nonce = random.nonce(CLUSTER_NONCE);
   return restored === undefined
     ? nonce
-    : clusterIdAfter(restored.clusterId, nonce, restored.refills);
+    : clusterIdAfter(restored.clusterId, nonce, wallMs, restored.refills);
 }
 
 const NEEDS_ONE_FOUNDER =

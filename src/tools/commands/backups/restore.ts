@@ -9,7 +9,6 @@ import { withProgress } from '../../../base/byte-source.js';
 import { HearsayError } from '../../../base/errors.js';
 import { clusterIdAfter, compareNames } from '../../../base/ids.js';
 import { printable } from '../../../base/text/printable.js';
-import type { Random } from '../../../base/random.js';
 import { argument, flag, group, toggle } from '../../../platform/flags/options.js';
 import { serviceName } from '../../../server/flags.js';
 import { branchesOfBackup, restoredFrom } from '../../archive/refill.js';
@@ -20,6 +19,7 @@ import { isFolder } from '../../archive/archive-folder.js';
 import type { Backup } from '../../../server/storage/backup-file.js';
 import { readInitialState, writeInitialState } from '../../../server/storage/initial-state.js';
 import { loadRestorePoint, POINT_FLAGS } from '../../archive/restore-point.js';
+import type { Surroundings } from '../../cli/surroundings.js';
 import { command } from '../../cli/command.js';
 import { defaultData } from '../../cli/default-data.js';
 import { nameCluster, lockDataFolder } from '../../cluster/plan.js';
@@ -72,7 +72,7 @@ export const restoreCommand = command({
   },
 
   async run({ file, data: wanted, refill, point }, surroundings) {
-    const { stdout, random } = surroundings;
+    const { stdout } = surroundings;
     if (refill && point.until !== undefined) {
       const cause = '--refill would bring back the updates that --until leaves out';
       throw new HearsayError('INVALID', `${cause}: give only one of the two`);
@@ -92,7 +92,7 @@ export const restoreCommand = command({
           await filesOf(file, backup, transfer),
           folder,
           refill,
-          random,
+          surroundings,
           transfer,
         );
         return { ...backup.header, branches: names, data: folder, report: backup.report };
@@ -149,7 +149,7 @@ async function restore(
   files: RestoredFiles | undefined,
   data: string,
   refill: boolean,
-  random: Random,
+  { random, scheduler }: Pick<Surroundings, 'random' | 'scheduler'>,
   transfer: Transfer,
 ): Promise<readonly string[]> {
   const { service, schemaHash, clusterId } = header;
@@ -172,7 +172,7 @@ async function restore(
     await writeInitialState(data, { service, schemaHash, stateHash, database, restored });
     await nameCluster(
       data,
-      clusterIdAfter(clusterId, random.nonce(CLUSTER_NONCE), restored.refills),
+      clusterIdAfter(clusterId, random.nonce(CLUSTER_NONCE), scheduler.wallMs(), restored.refills),
     );
     // A name's last entry is in force.
     const enrolled = [
