@@ -104,15 +104,23 @@ const network = valueType('an IP address or a network, such as 10.0.0.0/8', (typ
   return v4 === undefined || new URL(url).host === v4 ? typed : undefined;
 });
 
+/** The smallest unit would exceed nine digits after eleven days. */
+const inSeconds = (ms: number): string => `${Math.ceil(ms / 1000)}s`;
+
 const keepingTime: ValueType<number> = {
   ...duration,
-  // The smallest unit would exceed nine digits after eleven days.
-  format: (ms) => `${Math.ceil(ms / 1000)}s`,
+  format: inSeconds,
   parse(typed, label) {
     const ms = duration.parse(typed, label);
     if (ms < 1000 || ms > TEN_YEARS_MS) throw wrongValue(label, 'from 1s to 3650d', typed);
     return ms;
   },
+};
+
+const keepingTimeOrOff: ValueType<number> = {
+  ...keepingTime,
+  format: (ms) => (ms === 0 ? 'off' : inSeconds(ms)),
+  parse: (typed, label) => (typed === 'off' ? 0 : keepingTime.parse(typed, label)),
 };
 
 const zoneName = valueType(
@@ -289,12 +297,12 @@ export const REPLICA_FLAGS = {
   ),
   keepHistoryMs: flag(
     '--keep-history DURATION',
-    'keep executed updates this long for "hearsay changes", such as 7d (default: none; a branch keeps 8d for a restore)',
-    keepingTime,
+    'keep executed updates this long for "hearsay changes", such as 7d; "off" deletes them (default: as at the last start, at first off; a branch keeps 8d for a restore)',
+    keepingTimeOrOff,
   ),
   historyBytes: flag(
     '--history-size SIZE',
-    'remove the oldest history beyond this size (default: 1GiB)',
+    'remove the oldest history beyond this size (default: as at the last start, at first 1GiB)',
     byteSize,
   ),
   importFrom: flag(

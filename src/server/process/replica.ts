@@ -14,6 +14,7 @@ import type { Discovery } from '../../platform/ports/discovery.js';
 import type { ReplicaStorage } from '../../platform/ports/replica-storage.js';
 import { DEFAULT_TUNING, type ReplicaTuning } from '../../replica/state.js';
 import type { Service } from '../../engine/service/define.js';
+import { withHistoryLimits } from '../storage/history-limits.js';
 import { hasInitialState, initialStateFile, readInitialState } from '../storage/initial-state.js';
 import { MemoryStorage } from '../storage/memory-storage.js';
 import { ReplicaDirectory } from '../storage/replica-directory.js';
@@ -94,8 +95,9 @@ export async function runReplica(options: ReplicaOptions, init: RunInit): Promis
   };
   try {
     await resources.openFiles();
+    const settings = await withHistoryLimits(options, (line) => sinks.sink.say('warn', line));
     lifecycle = await ReplicaLifecycle.start(componentsOf(options, adapters, resources, meter), {
-      ...options,
+      ...settings,
       name,
       cluster: clusterWanted(options, discovery),
       versions: options.versions ?? CLUSTER_VERSIONS,

@@ -26,9 +26,9 @@ export interface ClusterOptions {
   readonly fileStore?: string;
   /** The size of all files at which uploads are refused. @default 64 GiB */
   readonly fileQuotaBytes?: number;
-  /** How long replicas keep executed updates for `client.changes`. @default they keep none */
+  /** How long replicas keep executed updates for `client.changes`. 0 deletes them. @default as at the last start, at first 0 */
   readonly keepHistoryMs?: number;
-  /** The size beyond which a replica removes its oldest history. @default 1 GiB */
+  /** The size beyond which a replica removes its oldest history. @default as at the last start, at first 1 GiB */
   readonly historyBytes?: number;
   /** The user who may run the service's administrator operations. @default 'admin' */
   readonly administrator?: string;

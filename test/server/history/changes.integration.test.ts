@@ -180,7 +180,7 @@ describe('the change feed', () => {
     expect(await read(client, { after: kept.at(-1)?.cursor })).to.deep.equal([]);
     await stop();
 
-    await start({ dataDir: folder, replicas: 1 });
+    await start({ dataDir: folder, replicas: 1, keepHistoryMs: 0 });
     expect(await codeOf(read(client))).to.equal('REFUSED');
     expect(await readdir(history)).to.deep.equal([]);
     await stop();
