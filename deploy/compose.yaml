@@ -8,8 +8,9 @@
 #
 # Clients connect to ws://127.0.0.1:7100, :7101 or :7102 with that token. To make a backup:
 #
+#   umask 077
 #   docker compose --project-name hearsay exec -T replica-1 \
-#     sh -c 'HEARSAY_TOKEN=$(hearsay token make --user backup --role admin) hearsay backup -' > kv.hearsay
+#     sh -c 'HEARSAY_TOKEN=$(hearsay token make --user backup --role admin) hearsay backup -' > "kv-$(date +%F-%H%M%S).hearsay"
 #
 # A further cluster needs another project name and other ports. This one has 7110 to 7112, and accepts the same tokens:
 #

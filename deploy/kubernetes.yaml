@@ -7,8 +7,9 @@
 # Change `image` and `--service` first. Clients connect to ws://hearsay.NAMESPACE.svc:7100.
 # kustomization.yaml adds TLS, and prometheus.yml scrapes the pods. To make a backup:
 #
+#   umask 077
 #   kubectl exec hearsay-rm-0 -- \
-#     sh -c 'HEARSAY_TOKEN=$(hearsay token make --user backup --role admin) hearsay backup -' > kv.hearsay
+#     sh -c 'HEARSAY_TOKEN=$(hearsay token make --user backup --role admin) hearsay backup -' > "kv-$(date +%F-%H%M%S).hearsay"
 
 apiVersion: v1
 kind: Service

@@ -66,6 +66,7 @@ export const NEEDS = [
       'docs/readme.integration.',
       'offline/folder.integration.: to other accounts',
       'server/storage/backup-file.: keeps the mode',
+      'tools/cli/earlier-backup.: with the usual umask',
       'tooling/package.',
       'tooling/runtimes.',
       "tools/cli/default-data.: data in a package's folder",

@@ -30,7 +30,7 @@ const openStorage = (folder: string): FileStorage => {
   };
   return {
     async list() {
-      await makeDirectory(folder, 0o700);
+      await makeDirectory(folder);
       await settleAfterCrash(folder);
       const all: HeldFile[] = [];
       for (const name of (await readdir(folder)).filter((each) =>

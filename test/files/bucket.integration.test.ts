@@ -259,7 +259,10 @@ describe('files in a mock of S3', function () {
     expect(await backUp()).to.include({ status: 0 });
     expect(await backUp('--require-files')).to.include({ status: 1 });
     expect(await backUp('--require-files', '--no-files')).to.include({ status: 2 });
-    const rowsOnly = await backUp('--no-files');
+    expect((await backUp('--no-files')).stdout).to.include(
+      'has files, which --no-files leaves out',
+    );
+    const rowsOnly = await backUp('--no-files', '--overwrite');
     expect((JSON.parse(rowsOnly.stdout) as { files: object }).files).to.include({
       count: 0,
       isLeftOut: true,

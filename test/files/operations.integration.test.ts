@@ -91,6 +91,20 @@ describe('operating a cluster with files', function () {
     expect((await runCommand('verify', archive)).stderr).to.include('damaged or gone');
   });
 
+  it('keeps an earlier backup that has a file which the cluster has lost', async () => {
+    const [backup, dataDir] = [join(newFolder(), 'backup'), newFolder()];
+    const first = await start({ replicas: 1, dataDir });
+    await add(first.ann);
+    expect(await runCommand('backup', backup, '--frontend', first.url)).to.include({ status: 0 });
+    await first.cluster.close();
+    rmSync(join(dataDir, 'rm-1.files'), { recursive: true });
+    const { url } = await start({ replicas: 1, dataDir });
+    const { status, stderr } = await runCommand('backup', backup, '--frontend', url);
+    expect(stderr).to.include(`the new backup is ${backup}.incomplete`);
+    expect(status).to.equal(1);
+    expect(await runCommand('verify', backup, '--require-files')).to.include({ status: 0 });
+  });
+
   it('gets a file again from its device, after a restore has lost it', async () => {
     const { cluster, url } = await start({ replicas: 1 });
     const [backup, dataDir, storage, blob] = [

@@ -107,7 +107,7 @@ async function recordsInFile(folder: string, name: string): Promise<FolderRecord
 async function replaceDatabase(folder: string): Promise<OpenedLog> {
   await expectUnused(folder);
   // LevelDB's own lock lapses while its files are replaced.
-  await makeDirectory(join(folder, 'lock'), 0o700);
+  await makeDirectory(join(folder, 'lock'));
   const unlock = await lockFolder(folder);
   try {
     await expectUnused(folder);

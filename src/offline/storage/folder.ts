@@ -55,7 +55,7 @@ async function openAt<Opened>(
   open: (folder: string) => Promise<Opened>,
 ): Promise<Opened> {
   try {
-    await makeDirectory(folder, 0o700);
+    await makeDirectory(folder);
     return await open(folder);
   } catch (cause) {
     const why = isOpenInThisProcess(cause)

@@ -22,6 +22,7 @@ import { type ByteSource, piecesOf, rangeOf } from '../../base/byte-source.js';
 import { LIMITS } from '../../base/limits.js';
 import { fileBytes, writeAt } from './file-bytes.js';
 import { flush, flushData } from './flush.js';
+import { PRIVATE_FILE, PRIVATE_FOLDER, privateMode } from './private-files.js';
 import { isBadSector } from './readable-bytes.js';
 
 /** The suffix of a temporary name. */
@@ -43,7 +44,7 @@ export type CheckedContent =
 
 /**
  * Replaces a file by `parts`, durably once the promise resolves. As with a write in place, a symbolic link is
- * followed, and the file keeps its owner and mode. `finalHeader` overwrites the first bytes at the end, so that a
+ * followed, and the file keeps its owner and group. `finalHeader` overwrites the first bytes at the end, so that a
  * checksum needs no second pass. `finalName` may then choose another file, which leaves the first unchanged.
  */
 export async function writeFileAtomically(
@@ -57,7 +58,7 @@ export async function writeFileAtomically(
   const path = await followLinks(name);
   const unfinished = `${path}.${process.pid}${UNFINISHED_SUFFIX}`;
   try {
-    const file = await open(unfinished, 'w', replaced === null ? 0o666 : 0o600);
+    const file = await open(unfinished, 'w', PRIVATE_FILE);
     try {
       if (replaced !== null) await copyAccess(replaced, file);
       await writePieces(file, parts);
@@ -132,7 +133,7 @@ async function copyAccess({ uid, gid, mode }: Stats, file: FileHandle): Promise<
       () => true,
       () => false,
     );
-  await file.chmod(mode & (keepsGroup ? 0o777 : 0o707)).catch(() => {});
+  await file.chmod(privateMode(mode) & (keepsGroup ? 0o770 : 0o700)).catch(() => {});
 }
 
 /** Writes `parts`, one after the other, under a checksum; `label` says what they are (`snapshot 12`). */
@@ -201,10 +202,10 @@ export function openCheckedFile(path: string, label: string): UnverifiedFile | n
 }
 
 /**
- * Durably creates a directory and its missing parents. Node's recursive mkdir is avoided because it loops forever
- * below /proc.
+ * Durably creates a private directory and its missing parents. Node's recursive mkdir is avoided because it loops
+ * forever below /proc.
  */
-export async function makeDirectory(path: string, mode = 0o777): Promise<void> {
+export async function makeDirectory(path: string): Promise<void> {
   const missing: string[] = [];
   let existing = resolve(path);
   while (!(await isDirectory(existing))) {
@@ -217,7 +218,7 @@ export async function makeDirectory(path: string, mode = 0o777): Promise<void> {
     if (hasCode(error, 'EIO', 'ENOSPC')) throw error;
   });
   for (const directory of missing) {
-    await mkdir(directory, mode).catch((error: unknown) => {
+    await mkdir(directory, PRIVATE_FOLDER).catch((error: unknown) => {
       if (!hasCode(error, 'EEXIST')) throw error;
     });
     await syncDirectory(dirname(directory));

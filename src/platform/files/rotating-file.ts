@@ -6,11 +6,12 @@
  * failed write, and those that come faster than the disk takes them.
  */
 
-import { type FileHandle, mkdir, open } from 'node:fs/promises';
+import { type FileHandle, open } from 'node:fs/promises';
 import { dirname, join, parse } from 'node:path';
 import { UTF8_BYTES_MAX } from '../../base/bytes.js';
 import { thrownText } from '../../base/errors.js';
-import { renameWithRetries } from './atomic-file.js';
+import { makeDirectory, renameWithRetries } from './atomic-file.js';
+import { keepOthersOut, keepOthersOutOf, PRIVATE_FILE } from './private-files.js';
 
 export interface RotatingFileInit {
   /** Path of the present file; missing folders are made. The full one has `.1` before the extension. */
@@ -55,6 +56,8 @@ export class RotatingFile {
   #writing: Promise<void> | null = null;
   #file: FileHandle | null = null;
   #bytes = 0;
+  /** The next file inherits the access that an operator has given to a group. */
+  #mode = PRIVATE_FILE;
   #accepts = true;
   #lossTold = false;
   #failed = false;
@@ -146,10 +149,12 @@ export class RotatingFile {
   }
 
   async #open(): Promise<FileHandle> {
-    await mkdir(dirname(this.#path), { recursive: true });
-    const file = await open(this.#path, 'a+');
+    await makeDirectory(dirname(this.#path));
+    const file = await open(this.#path, 'a+', this.#mode);
     this.#file = file;
-    this.#bytes = (await file.stat()).size;
+    keepOthersOut(file.fd);
+    keepOthersOutOf(this.#olderPath);
+    ({ size: this.#bytes, mode: this.#mode } = await file.stat());
     if (this.#bytes > 0) await this.#endLastLine(file);
     return file;
   }
@@ -165,9 +170,13 @@ export class RotatingFile {
   async #rotate(file: FileHandle): Promise<FileHandle> {
     this.#file = null;
     await file.close();
-    const { dir, name, ext } = parse(this.#path);
-    await renameWithRetries(this.#path, join(dir, `${name}.1${ext}`));
+    await renameWithRetries(this.#path, this.#olderPath);
     return this.#open();
+  }
+
+  get #olderPath(): string {
+    const { dir, name, ext } = parse(this.#path);
+    return join(dir, `${name}.1${ext}`);
   }
 
   /** The disk failed: it will hardly do better with the next line, and a log with holes misleads. */

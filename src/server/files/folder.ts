@@ -49,8 +49,7 @@ export class FileFolder {
 
   static async open(path: string): Promise<FileFolder> {
     const folder = new FileFolder(path);
-    for (const each of [wholePathIn(path), folder.#partialPath('')])
-      await makeDirectory(each, 0o700);
+    for (const each of [wholePathIn(path), folder.#partialPath('')]) await makeDirectory(each);
     // A killed process may have renamed a file without the sync.
     await syncDirectory(wholePathIn(path));
     for (const id of await idsInFolder(path)) folder.ids.add(id);
@@ -149,7 +148,7 @@ export class FileFolder {
       const path = wholePathIn(this.path, id);
       if (await this.#renewSums(id, path)) return true;
       this.ids.delete(id);
-      await makeDirectory(join(this.path, 'damaged'), 0o700);
+      await makeDirectory(join(this.path, 'damaged'));
       await renameWithRetries(path, join(this.path, 'damaged', id)).catch(ifMissing(null));
       return false;
     });

@@ -93,7 +93,7 @@ export class FileNotes {
   async #write(part: keyof NoteLists, names: readonly string[]): Promise<void> {
     if (names.length === 0) return;
     const folder = join(this.#path, part);
-    await makeDirectory(folder, 0o700);
+    await makeDirectory(folder);
     for (const name of names) await writeFile(join(folder, name), '');
     await syncDirectory(folder);
   }

@@ -29,11 +29,15 @@ import {
 } from '../../platform/files/atomic-file.js';
 import { hasRightChecksum, withChecksum } from '../../platform/files/checked-json.js';
 import { FileSpool } from '../../platform/files/file-bytes.js';
+import { keepOthersOutOf } from '../../platform/files/private-files.js';
 import { readAroundBadSectors } from '../../platform/files/readable-bytes.js';
 import { SegmentFolder } from './segment-folder.js';
 import { readKeptUpdates, writeKeptUpdates } from './kept-updates.js';
 import { type LevelJournal, openLevelJournal } from '../../platform/journal/level-journal.js';
 import { attempt, reasonOf } from '../../platform/files/remedies.js';
+
+/** Copies of the rows that the replicas of one data folder share. */
+const SHARED_COPIES = ['initial-state', 'before-reset'];
 
 export class ReplicaDirectory implements ReplicaStorage {
   readonly where: string;
@@ -54,7 +58,16 @@ export class ReplicaDirectory implements ReplicaStorage {
       await attempt(`take over ${this.#next}`, () => renameDurably(this.#next, path));
     }
     this.#present = await openDataDirectory(this.#init);
+    await this.#protectNeighbours();
     return openStorageOf(this.#present);
+  }
+
+  /** The data folder itself may hold other things, so it keeps its mode. */
+  async #protectNeighbours(): Promise<void> {
+    const [data, name] = [dirname(this.where), basename(this.where)];
+    for (const each of await readdir(data).catch(() => []))
+      if (each.startsWith(`${name}.retired-`) || SHARED_COPIES.includes(each))
+        keepOthersOutOf(join(data, each));
   }
 
   async begin(beginning: Beginning): Promise<OpenStorage> {
@@ -164,7 +177,7 @@ const IDENTITY_FILE = 'hearsay.json';
 const JOURNAL_FOLDER = 'journal';
 /** Without its identity, a directory could not say which records are its own, or which cluster awaits them. */
 const IDENTITY_COPY = join(JOURNAL_FOLDER, 'identity.json');
-const HISTORY_FOLDER = 'history';
+export const HISTORY_FOLDER = 'history';
 const BACKLOG_FOLDER = 'backlog';
 const UNSETTLED_FILE = 'unsettled.json';
 const FORMAT = 1;
@@ -197,6 +210,7 @@ export async function openDataDirectory(init: DataDirectoryInit): Promise<DataDi
     await makeDirectory(init.path);
     await repairIdentity(init.path);
     await checkContents(init.path);
+    keepOthersOutOf(init.path);
   } catch (cause) {
     if (cause instanceof FatalError) throw cause;
     const message = `cannot use the data directory ${init.path}: ${reasonOf(cause)}`;

@@ -16,6 +16,7 @@ import {
   syncDirectory,
   writeFileAtomically,
 } from '../../platform/files/atomic-file.js';
+import { keepOthersOutOf, PRIVATE_FILE } from '../../platform/files/private-files.js';
 import { flushData } from '../../platform/files/flush.js';
 import { readAt, writeAt } from '../../platform/files/file-bytes.js';
 import { lockFolder } from '../../platform/journal/level-database.js';
@@ -185,6 +186,7 @@ export class ArchiveWriter {
         writer.#backupBytes = sizeOf(backupFileIn(folder));
       }
       await openDirectoryOfFiles(folder);
+      keepOthersOutOf(folder);
       return writer;
     } catch (error) {
       await writer.close();
@@ -229,6 +231,7 @@ export class ArchiveWriter {
     const file = await open(
       segmentFile(this.folder, full.length),
       constants.O_WRONLY | (start === 0 ? constants.O_CREAT : 0),
+      PRIVATE_FILE,
     );
     try {
       writeAt(file.fd, start, bytes);

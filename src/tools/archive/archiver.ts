@@ -28,7 +28,10 @@ export async function beginArchive(
   scheduler: Scheduler,
   transfer: Transfer,
 ): Promise<ArchivePosition> {
-  const { snapshot, hasFiles, ...taken } = await takeBackup(client, scheduler, transfer);
+  // The feed brings the updates that a stale snapshot lacks.
+  const { snapshot, hasFiles, ...taken } = await takeBackup(client, scheduler, transfer, {
+    allowStale: true,
+  });
   const header = { ...taken.header, ...(hasFiles && { hasArchivedFiles: hasFiles }) };
   await contentOf({ header, snapshot, hash: '' }, transfer);
   const cursor = cursorOfSnapshot(header.clusterId, decodeSnapshot(snapshot).state);

@@ -34,6 +34,7 @@ import { SPARE_NAMES, SPARE_ROWS } from '../../engine/spare/storage.js';
 import { RECENT_WRITES } from '../../engine/merged/recent-writes.js';
 import { openImage } from '../../engine/sqlite/pages/paged-database.js';
 import { reasonOf } from '../../platform/files/remedies.js';
+import { toggle } from '../../platform/flags/options.js';
 import { inputStream, isStdin } from './streams.js';
 import type { Surroundings } from './surroundings.js';
 import type { Transfer } from './transfer.js';
@@ -42,11 +43,16 @@ import { fileCountLine, fileNoteLines, hasAllFiles } from './backup-files.js';
 /** How long to retry while no replica is up to date or the donor fails. */
 const PATIENCE_MS = 60_000;
 const AGAIN_MS = 100;
-/** How long a branch waits for the voting members. */
-const LINK_MS = 5000;
+/** How long to wait for enough voting members. */
+const QUORUM_MS = 5000;
 
 const INCOMPLETE =
   'warning: too few replicas answered, so this snapshot may lack acknowledged updates';
+
+export const ALLOW_STALE = toggle(
+  '--allow-stale',
+  'if too few replicas answer, copy what they have instead of failing',
+);
 
 const absenceNote = (name: string): string =>
   `this snapshot lacks any updates that only the absent replica ${name} holds`;
@@ -68,18 +74,19 @@ interface Attempt extends Pick<BackupHeader, 'takenAt' | 'guarantee'> {
 /** The first piece takes long: the replica builds the snapshot and syncs its disk. */
 export const BACKUP_OPTIONS = { timeoutMs: 30_000 } as const;
 
-/** Downloads a snapshot. Rejects with HearsayError. */
+/** Downloads a snapshot. Rejects with HearsayError, by default also if the snapshot may lack acknowledged updates. */
 export async function takeBackup(
   client: BackupClient,
   scheduler: Scheduler,
   transfer: Transfer,
+  { allowStale = false } = {},
 ): Promise<TakenBackup> {
   const under = new SnapshotDownload(transfer.newSpool);
   const attempts: Attempt[] = [];
   const awaited = new Set<string>();
   let untilMs: number | null = null;
   for (;;) {
-    const attempt = await beginAttempt(client, scheduler);
+    const attempt = await beginAttempt(client, scheduler, allowStale);
     attempts.push(attempt);
     const status = await client.status();
     for (const name of replicasOf(status).flatMap((each) => each.awaited ?? [])) awaited.add(name);
@@ -145,35 +152,48 @@ function warnOfAbsentBranches(
   );
 }
 
-async function beginAttempt(client: BackupClient, scheduler: Scheduler): Promise<Attempt> {
+async function beginAttempt(
+  client: BackupClient,
+  scheduler: Scheduler,
+  allowStale: boolean,
+): Promise<Attempt> {
   const takenAt = new Date(scheduler.wallMs()).toISOString();
-  const { timestamp, guarantee } = await latestPosition(client);
+  const { timestamp, guarantee } = await latestPosition(client, allowStale);
   return { takenAt, timestamp, guarantee };
 }
 
-/** A branch runs a fresh query only on demand (rule K4). */
-async function latestPosition(client: BackupClient): Promise<QueryResult> {
+/** A branch runs a fresh query only on demand (rule K4), and a member gives up on a slow quorum. */
+async function latestPosition(client: BackupClient, allowStale: boolean): Promise<QueryResult> {
   const answer = await client.query(NOW.name);
-  if (answer.guarantee === 'fresh' || client.isAtBranch !== true) return answer;
+  if (answer.guarantee === 'fresh') return answer;
   try {
-    return await client.query(NOW.name, {}, { consistency: 'fresh', timeoutMs: LINK_MS });
-  } catch (error) {
-    if (error instanceof HearsayError && error.retriable) return answer;
-    throw error;
+    return await client.query(NOW.name, {}, { consistency: 'fresh', timeoutMs: QUORUM_MS });
+  } catch (cause) {
+    if (!(cause instanceof HearsayError && cause.retriable)) throw cause;
+    if (allowStale) return answer;
+    const message =
+      'too few replicas answered, so a copy could lack acknowledged updates, and nothing was written: ' +
+      'start the other replicas, or add --allow-stale to copy what is there';
+    throw new HearsayError('UNAVAILABLE', message, { cause });
   }
 }
 
 /** A replica may send a snapshot that it took for an earlier attempt, or for a requester that gave up. */
 function latestCoveredBy(snapshot: ByteSource, attempts: readonly Attempt[]): Attempt {
-  const { valueTimestamp, membership } = decodeSnapshot(snapshot).state;
-  const held: Record<string, number> = Object.fromEntries(valueTimestamp.entries());
-  for (const { origin, final } of membership?.dropped ?? []) held[origin] = final;
+  const held = recordsIn(snapshot);
   const covered = attempts.findLast(({ timestamp }) => covers(held, timestamp));
   if (covered !== undefined) return covered;
   throw new HearsayError('UNAVAILABLE', 'the snapshot lacks acknowledged updates; try again');
 }
 
-const covers = (held: PlainTimestamp, wanted: PlainTimestamp): boolean =>
+export function recordsIn(snapshot: ByteSource): PlainTimestamp {
+  const { valueTimestamp, membership } = decodeSnapshot(snapshot).state;
+  const held: Record<string, number> = Object.fromEntries(valueTimestamp.entries());
+  for (const { origin, final } of membership?.dropped ?? []) held[origin] = final;
+  return held;
+}
+
+export const covers = (held: PlainTimestamp, wanted: PlainTimestamp): boolean =>
   Object.entries(wanted).every(([origin, count]) => (held[origin] ?? 0) >= count);
 
 /**

@@ -13,7 +13,7 @@ import { hasCode, makeDirectory, renameWithRetries } from '../../platform/files/
 import { lockFolder } from '../../platform/journal/level-database.js';
 import { reasonOf } from '../../platform/files/remedies.js';
 import { PACKAGE } from './package.js';
-import { PRIVATE, userData } from './user-folder.js';
+import { userData } from './user-folder.js';
 
 /** Package managers keep several versions in these folders, each with its own `node_modules`. */
 const VERSIONS_BESIDE = ['.pnpm', '_npx'];
@@ -59,7 +59,7 @@ export async function keepEarlierData(
       // Fails if a cluster is using the folder.
       const unlock = await lockFolder(found.folder);
       await unlock();
-      await makeDirectory(dirname(data), PRIVATE);
+      await makeDirectory(dirname(data));
       await move(found.folder, data);
     } catch (cause) {
       const why = cause instanceof FatalError ? cause.message : reasonOf(cause);
@@ -95,7 +95,7 @@ export async function defaultData(service: string, say: (line: string) => void):
   await keepEarlierData(say, service);
   const data = userData(service);
   if (existsSync(data)) return data;
-  await makeDirectory(dirname(data), PRIVATE).catch((cause: unknown) => {
+  await makeDirectory(dirname(data)).catch((cause: unknown) => {
     const message = `cannot keep data in ${data}: ${reasonOf(cause)}; or give --data DIR`;
     throw new FatalError(message, { cause });
   });

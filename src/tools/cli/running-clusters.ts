@@ -5,7 +5,7 @@ import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { orElse } from '../../base/or-else.js';
 import { makeDirectory, writeFileAtomically } from '../../platform/files/atomic-file.js';
-import { PRIVATE, userData } from './user-folder.js';
+import { userData } from './user-folder.js';
 
 export interface RunningCluster {
   readonly service: string;
@@ -35,7 +35,7 @@ export class ClusterNote {
   async write(cluster: RunningCluster): Promise<boolean> {
     if (this.#folder === null) return false;
     try {
-      await makeDirectory(this.#folder, PRIVATE);
+      await makeDirectory(this.#folder);
       const text = `${JSON.stringify(cluster)}\n`;
       await writeFileAtomically(fileOf(this.#folder, process.pid), [Buffer.from(text)]);
       return true;

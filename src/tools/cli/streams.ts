@@ -7,6 +7,7 @@ import { pipeline } from 'node:stream/promises';
 import { FatalError, HearsayError, thrownText } from '../../base/errors.js';
 import { orElse } from '../../base/or-else.js';
 import { type Parts, streamOf } from '../../platform/files/atomic-file.js';
+import { keepOthersOut } from '../../platform/files/private-files.js';
 import type { Surroundings } from './surroundings.js';
 
 export const isStdin = (file: string): boolean => ['-', '/dev/stdin', '/dev/fd/0'].includes(file);
@@ -31,14 +32,25 @@ export function outputStream(
     : null;
 }
 
-/** Like `outputStream`, but throws HearsayError INVALID instead of writing to a terminal. */
+/**
+ * Like `outputStream`, for a copy of all data. Throws HearsayError INVALID instead of writing to a terminal, and keeps other
+ * accounts out of a file that the shell has opened.
+ */
 export function binaryOutputStream(
   file: string,
   surroundings: Pick<Surroundings, 'stdout'>,
 ): OutputStream | null {
-  if (!isStdout(file) || surroundings.stdout.isTTY !== true)
-    return outputStream(file, surroundings);
-  throw new HearsayError('INVALID', 'standard output is a terminal: redirect it, or name a file');
+  const { stdout } = surroundings;
+  if (isStdout(file)) {
+    if (stdout.isTTY === true)
+      throw new HearsayError(
+        'INVALID',
+        'standard output is a terminal: redirect it, or name a file',
+      );
+    const fd = descriptorOf(stdout);
+    if (fd !== null && fstatSync(fd).isFile()) keepOthersOut(fd);
+  }
+  return outputStream(file, surroundings);
 }
 
 /** Sends a command's report to stderr if its data go to stdout. */
@@ -81,8 +93,11 @@ const named = (
     }),
 });
 
+const descriptorOf = (stream: Writable): number | null =>
+  'fd' in stream && typeof stream.fd === 'number' ? stream.fd : null;
+
 async function writeAll(stdout: Writable, slices: AsyncIterable<Uint8Array>): Promise<void> {
-  const fd = 'fd' in stdout && typeof stdout.fd === 'number' ? stdout.fd : null;
+  const fd = descriptorOf(stdout);
   if (fd !== null && wasClosed(fd)) throw new Error('it is closed');
   if (fd !== null && fstatSync(fd).isFile()) {
     // Node's own stdout ignores a short write to a file, as on a full disk.

@@ -6,9 +6,6 @@ import { dirname, isAbsolute, join } from 'node:path';
 import { FatalError } from '../../base/errors.js';
 import { orElse } from '../../base/or-else.js';
 
-/** Owner-only access, as the XDG specification requires. */
-export const PRIVATE = 0o700;
-
 /** The facts about the system that determine the data folder. */
 export interface Account {
   readonly platform: NodeJS.Platform;

@@ -1,8 +1,9 @@
 /** Empties a data folder for a new cluster. The old cluster stays in a subfolder until the next reset. */
 
-import { mkdir, readdir, rename, rm } from 'node:fs/promises';
+import { readdir, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { FatalError } from '../../base/errors.js';
+import { makeDirectory } from '../../platform/files/atomic-file.js';
 import { reasonOf } from '../../platform/files/remedies.js';
 
 /** `--data` may hold the user's files too, so only these names move. */
@@ -16,7 +17,7 @@ export async function resetData(data: string, say: (line: string) => void): Prom
     const names = (await readdir(data)).filter((name) => OF_CLUSTER.test(name));
     if (names.length === 0) return;
     await rm(aside, { recursive: true, force: true });
-    await mkdir(aside);
+    await makeDirectory(aside);
     for (const name of names) await rename(join(data, name), join(aside, name));
   } catch (cause) {
     throw new FatalError(`cannot reset ${data}: ${reasonOf(cause)}`, { cause });

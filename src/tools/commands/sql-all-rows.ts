@@ -18,7 +18,7 @@ const PIECE_LENGTH = 100_000;
 /** Returns the exit status. Rejects with HearsayError, or with FatalError if the output fails. */
 export async function printAllRows(
   statement: string,
-  cluster: ClusterChoice,
+  { cluster, allowStale }: { readonly cluster: ClusterChoice; readonly allowStale: boolean },
   surroundings: Surroundings,
 ): Promise<number> {
   const { stdout, stderr, scheduler } = surroundings;
@@ -30,7 +30,7 @@ export async function printAllRows(
       throw new HearsayError('INVALID', 'a query plan is short: leave --all out');
     for (const warning of warnings) stderr.write(`warning: ${printable(warning)}\n`);
     await transferring(null, surroundings, async (transfer) => {
-      const { snapshot } = await takeBackup(client, scheduler, transfer);
+      const { snapshot } = await takeBackup(client, scheduler, transfer, { allowStale });
       await client.close();
       if (stderr.isTTY === true) transfer.warn('running the statement');
       const write = async (database: StateDatabase): Promise<void> => {

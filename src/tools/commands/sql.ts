@@ -28,6 +28,10 @@ export const sqlCommand = command({
     json: JSON_OUTPUT,
     csv: toggle('--csv', 'print the result as CSV'),
     all: toggle('--all', 'print any number of rows as CSV, without a time limit'),
+    allowStale: toggle(
+      '--allow-stale',
+      'with --all, print the rows even if too few replicas answer',
+    ),
     queryMs: flag(
       '--timeout MS',
       "time that the statement may run (default: the service's queryMs)",
@@ -36,20 +40,21 @@ export const sqlCommand = command({
     cluster: CLUSTER,
   },
 
-  check({ json, csv, all, queryMs }) {
+  check({ json, csv, all, allowStale, queryMs }) {
+    if (allowStale && !all) throw usageError('--allow-stale needs --all');
     if (json && csv) throw usageError('choose either --json or --csv');
     if (all && json) throw usageError('--all prints CSV: leave --json out');
     if (all && queryMs !== undefined)
       throw usageError('--all has no time limit: leave --timeout out');
   },
 
-  async run({ statement: given, json, csv, all, queryMs, cluster }, surroundings) {
+  async run({ statement: given, json, csv, all, allowStale, queryMs, cluster }, surroundings) {
     const { stdout, stderr } = surroundings;
     const statement = given ?? (await pipedStatement(cluster, surroundings));
     if (all) {
       if (statement === undefined) throw usageError('--all needs a statement');
       const { printAllRows } = await import('./sql-all-rows.js');
-      return printAllRows(statement, cluster, surroundings);
+      return printAllRows(statement, { cluster, allowStale }, surroundings);
     }
     let isOutOfTime = false;
     const isTerminal = stdout.isTTY === true;

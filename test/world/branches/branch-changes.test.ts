@@ -197,14 +197,16 @@ describe('the members of a cluster with branches', function () {
     const warnings: string[] = [];
     const transfer = transferInto(warnings);
     const client = await scene.clientAt('br-1');
-    const backUp = async () =>
-      (await world.until(takeBackup(client as BackupClient, world.scheduler, transfer))).header;
+    const backUp = async (options = {}) =>
+      (await world.until(takeBackup(client as BackupClient, world.scheduler, transfer, options)))
+        .header;
     await scene.visit(await scene.clientAt('rm-1'));
     expect(await backUp()).to.include({ replica: 'br-1', guarantee: 'fresh' });
     expect(warnings).to.deep.equal([]);
     await world.until(world.crash('rm-1'));
     await scene.visit(client);
-    expect(await backUp()).to.include({ replica: 'br-1', guarantee: 'causal' });
+    expect(await backUp().catch(String)).to.include('--allow-stale');
+    expect(await backUp({ allowStale: true })).to.include({ replica: 'br-1', guarantee: 'causal' });
     expect(warnings.join()).to.include('may lack');
   });
 

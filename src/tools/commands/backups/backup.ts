@@ -1,12 +1,11 @@
 import { withProgress } from '../../../base/byte-source.js';
 import { HearsayError } from '../../../base/errors.js';
 import { printable } from '../../../base/text/printable.js';
-import { statIfExists } from '../../../platform/files/atomic-file.js';
 import { argument, toggle } from '../../../platform/flags/options.js';
 import { FileStream } from '../../../server/files/backup-stream.js';
 import {
   expectReplaceable,
-  type FilesSummary,
+  type FileList,
   summaryOf,
   writeBackup,
 } from '../../../server/storage/backup-file.js';
@@ -19,6 +18,7 @@ import {
   UNREADABLE_FILES,
 } from '../../cli/backup-files.js';
 import {
+  ALLOW_STALE,
   BACKUP_OPTIONS,
   contentOf,
   reportOf,
@@ -27,6 +27,7 @@ import {
   writing,
 } from '../../cli/backups.js';
 import { command, JSON_OUTPUT } from '../../cli/command.js';
+import { expectNoLoss, hasLackingFile, readEarlier } from '../../cli/earlier-backup.js';
 import { pipeBackup } from '../../cli/piped-backup.js';
 import { CLUSTER, printAnswer } from '../../cli/reach.js';
 import { binaryOutputStream, reportingBeside } from '../../cli/streams.js';
@@ -38,7 +39,7 @@ const LEFT_OUT = { count: 0, bytes: 0, missing: 0, isLeftOut: true, sectionBytes
 export const backupCommand = command({
   about: 'writes a consistent snapshot of a running cluster to a file',
   notes: [
-    'If FILE is an earlier backup, it is replaced once the new backup is complete.',
+    'If FILE is an earlier backup, it is replaced once the new backup is complete, unless it has data that the new one lacks.',
     `If a stored file cannot be read, the backup is written without it, and the exit status is ${UNREADABLE_FILES}.`,
     `An earlier backup then stays, and the new backup is FILE${INCOMPLETE}.`,
   ],
@@ -46,11 +47,16 @@ export const backupCommand = command({
     file: argument('FILE', 'the file to write, or - for standard output').required(),
     withFiles: toggle('--no-files', 'save only the rows, without the bytes of file columns'),
     requireFiles: REQUIRE_FILES,
+    allowStale: ALLOW_STALE,
+    overwrite: toggle(
+      '--overwrite',
+      'also replace a backup of another cluster, or one with data that the new backup lacks',
+    ),
     cluster: CLUSTER,
     json: JSON_OUTPUT,
   },
 
-  async run({ file, withFiles, requireFiles, cluster, json }, surroundings) {
+  async run({ file, withFiles, requireFiles, allowStale, overwrite, cluster, json }, surroundings) {
     if (requireFiles && !withFiles)
       throw new HearsayError(
         'INVALID',
@@ -66,8 +72,12 @@ export const backupCommand = command({
       (client) =>
         transferring(stream === null ? file : null, surroundings, async (transfer) => {
           if (stream === null) await writing(file, () => expectReplaceable(file));
-          const { snapshot, hasFiles, ...taken } = await takeBackup(client, scheduler, transfer);
+          const earlier = stream || overwrite ? null : await readEarlier(file, transfer);
+          const { snapshot, hasFiles, ...taken } = await takeBackup(client, scheduler, transfer, {
+            allowStale,
+          });
           const header = { ...taken.header, ...(hasFiles && !withFiles && { files: LEFT_OUT }) };
+          if (earlier !== null) expectNoLoss(file, earlier, { header, snapshot });
           // An unreadable state must fail here, before it replaces a good backup.
           const content = await contentOf({ header, snapshot, hash: '' }, transfer);
           const rows = withProgress(snapshot, transfer.progressOf('writing'));
@@ -76,12 +86,13 @@ export const backupCommand = command({
             hasFiles && withFiles
               ? new FileStream(client.askFile.bind(client), scheduler, onProgress)
               : undefined;
-          const isLacking = (files: FilesSummary): boolean =>
-            requireFiles ? !hasAllFiles(files) : hasFailed(files);
-          const hasEarlier = stream === null && Boolean((await statIfExists(file))?.size);
+          const isLacking = (list: FileList): boolean =>
+            requireFiles
+              ? !hasAllFiles(summaryOf(list))
+              : hasFailed(summaryOf(list)) || (earlier !== null && hasLackingFile(earlier, list));
           let written = file;
           const finalName = (path: string): string =>
-            hasEarlier && streamed && isLacking(summaryOf(streamed.list))
+            earlier !== null && streamed && isLacking(streamed.list)
               ? (written = path + INCOMPLETE)
               : path;
           const hash = await (stream === null
@@ -90,8 +101,8 @@ export const backupCommand = command({
           const files = streamed ? summaryOf(streamed.list) : header.files;
           for (const note of streamed && files ? lackNotes(files) : [])
             transfer.warn(printable(`warning: ${note}`));
-          if (files && isLacking(files))
-            statusOfFiles = hasFailed(files) ? UNREADABLE_FILES : LACKS_FILES;
+          if (streamed && isLacking(streamed.list))
+            statusOfFiles = hasFailed(summaryOf(streamed.list)) ? UNREADABLE_FILES : LACKS_FILES;
           if (written !== file)
             transfer.warn(
               printable(

@@ -23,6 +23,7 @@ import { makeDirectory, writeFileAtomically } from '../../../platform/files/atom
 import { liveImage } from '../../../engine/sqlite/space/live-image.js';
 import { loadRestorePoint, POINT_FLAGS, type RestorePoint } from '../../archive/restore-point.js';
 import {
+  ALLOW_STALE,
   BACKUP_OPTIONS,
   inDatabase,
   INNER_TABLES,
@@ -60,6 +61,7 @@ const OPTIONS = {
   files: flag('--files DIR', "also copy the rows' files into this folder; needs --service FILE"),
   backup: flag('--backup FILE', 'export this backup or archive instead of a running cluster'),
   ...POINT_FLAGS,
+  allowStale: ALLOW_STALE,
   cluster: CLUSTER_WITH_SERVICE,
 };
 
@@ -143,7 +145,7 @@ export const exportCommand = command({
     const service = files === undefined ? undefined : await loadService(cluster.service ?? '');
     return printAnswer({ cluster, options: BACKUP_OPTIONS, json: false }, reporting, (client) =>
       exportFrom(
-        (transfer) => takeBackup(client, scheduler, transfer),
+        (transfer) => takeBackup(client, scheduler, transfer, options),
         async (rows, transfer) => {
           if (files === undefined || service === undefined) return [];
           const ask = patiently((piece) => client.askFile(piece), scheduler);
