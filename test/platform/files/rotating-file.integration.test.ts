@@ -145,7 +145,9 @@ describe('storage: rotating file', () => {
     file.append('two');
     await file.close();
     expect(losses).to.have.lengthOf(1);
-    expect(losses[0]).to.match(/rm-1\.jsonl gets no more lines until the next start: E[A-Z]+:/);
+    expect(losses[0]).to.match(
+      /rm-1\.jsonl gets no more lines until the next start: .*is not a directory/,
+    );
   });
 
   it('survives a rotation that fails', async () => {

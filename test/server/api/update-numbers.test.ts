@@ -3,7 +3,7 @@ import { LIMITS } from '../../../src/base/limits.js';
 import { SeededRandom } from '../../../src/base/random.js';
 import { nonceOf } from '../../../src/base/session-owner.js';
 import { keyText, readKey } from '../../../src/platform/runtime/session-text.js';
-import { isOfOtherCluster } from '../../../src/platform/runtime/key-numbers.js';
+import { isOfOtherCluster, keyBaseOf } from '../../../src/platform/runtime/key-numbers.js';
 import { UpdateNumbers } from '../../../src/server/http/sessions.js';
 import { compareStamps, type Stamp, ZERO_STAMP } from '../../../src/timestamp/stamp.js';
 import { VirtualScheduler } from '../../../lab/sim/hosts/virtual-scheduler.js';
@@ -97,7 +97,7 @@ describe('ids of updates over HTTP', () => {
     const keys = ['ann', 'bob', 'ann', 'bob', 'ann'].map((user) =>
       numbers.key(numbers.slotFor(null, user), ZERO_STAMP, user),
     );
-    expect(keys.map(({ n }) => n)).to.deep.equal([1, 1, 2, 2, 3]);
+    expect(keys.map(({ n }) => n - keyBaseOf('north'))).to.deep.equal([1, 1, 2, 2, 3]);
     expect(new Set(keys.map(({ session }) => session)).size).to.equal(2);
   });
 

@@ -86,7 +86,7 @@ describe('a backup file', () => {
     expect(readFileSync(file, 'utf8')).to.equal('notes of mine');
   });
 
-  it('keeps the mode of an earlier backup, but gives another group no permissions', async () => {
+  it('keeps the mode of an earlier backup, but gives everybody and another group no permissions', async () => {
     const handle = await open(file, 'w');
     await handle.close();
     const handles = Object.getPrototypeOf(handle) as { chown: (uid: number) => Promise<void> };
@@ -94,9 +94,9 @@ describe('a backup file', () => {
     try {
       for (const [mayKeepGroup, earlier, expected] of [
         [true, '640', '640'],
-        [true, '664', '664'],
+        [true, '664', '600'],
         [false, '640', '600'],
-        [false, '664', '604'],
+        [false, '660', '600'],
       ] as const) {
         // Imitates a writer that does not own the file, because the system refuses nothing to root.
         handles.chown = (uid) =>

@@ -117,6 +117,7 @@ describe('backup and restore', () => {
   });
 
   it('is the way out for released data of given members', async () => {
+    rmSync(backup, { force: true });
     const data = join(folder, 'fixed');
     mkdirSync(data);
     execFileSync('tar', ['-xzf', RELEASED, '-C', data]);

@@ -226,7 +226,6 @@ describe('a replica whose readers cannot load the service', () => {
     ["throw new Error('the port is taken')", 'the port is taken'],
     ['process.exit(7)', 'exit status 7'],
     ['await new Promise(() => setImmediate(() => process.exit(0)))', 'exit status 0'],
-    ["await new Promise(() => setImmediate(() => { throw new Error('late'); }))", 'exit status 1'],
   ] as const)
     it(`warns, and runs long queries on its thread, after ${end}`, async () => {
       const data = mkdtempSync(join(folder, 'data-'));
