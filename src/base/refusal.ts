@@ -1,3 +1,5 @@
+import { isPromise } from './any-realm.js';
+
 /**
  * The operation is well formed, but the state does not allow it. This is a class so that it cannot be confused
  * with a JSON result that has a `refused` field.
@@ -11,27 +13,41 @@ export class Refusal {
 }
 
 /** Gets `refuse` itself, at which a stack trace ends. */
-type RefusalObserver = (maker: (message: string) => Refusal) => void;
+type RefusalObserver = (maker: (message: string) => Refusal, message?: string) => void;
 
 /** A service may import another copy of this package than its server, so all copies share this list. */
 export const refusalObservers = (): RefusalObserver[] =>
   ((globalThis as Record<symbol, RefusalObserver[]>)[Symbol.for('hearsay.refusalObservers')] ??=
     []);
 
-/** Return or throw this to refuse an operation: the call alone stops nothing. The client gets the error REFUSED with `message`. */
+/** The first refusal that the running service code has made. */
+let made: Refusal | undefined;
+
+/** Refuses the running operation. Return or throw the result to stop at once. The client gets the error REFUSED with `message`. */
 export function refuse(message: string): Refusal {
-  for (const observe of refusalObservers()) observe(refuse);
-  return new Refusal(message);
+  for (const observe of refusalObservers()) observe(refuse, message);
+  const refusal = new Refusal(message);
+  made ??= refusal;
+  return refusal;
 }
 
 export const isRefusal = (value: unknown): value is Refusal => value instanceof Refusal;
 
-/** Runs service code, and returns a refusal that the code throws. A logged call must not use this, because it replays as it first ran. */
+/**
+ * Runs service code, and returns a refusal that the code returns, throws, or makes and drops. A logged call must not execute
+ * through this, because it replays as it first ran.
+ */
 export function orRefusal<Result>(run: () => Result): Result | Refusal {
+  const outer = made;
+  made = undefined;
   try {
-    return run();
+    const result = run();
+    // An `async` function is a mistake of its own, which the caller reports.
+    return isRefusal(result) || isPromise(result) ? result : (made ?? result);
   } catch (thrown) {
     if (isRefusal(thrown)) return thrown;
     throw thrown;
+  } finally {
+    made = outer;
   }
 }

@@ -193,9 +193,9 @@ describe('the declaration of a scope', () => {
   ] as const)
     it(`fails with: ${message}`, () => void expect(() => define(scope, more)).to.throw(message));
 
-  it('warns of a `needs` that is no function', () => {
-    const { warnings } = define({}, { queries: { list: { ...list, needs: [{ team: {} }] } } });
-    expect(warnings.join()).to.include('`needs` of list is ignored: write a function');
+  it('fails with a `needs` that is no function', () => {
+    const queries = { list: { ...list, needs: [{ team: {} }] } };
+    expect(() => define({}, { queries })).to.throw('`needs` of list must be a function');
   });
 
   it('leaves a field `scopes` with another purpose alone, as earlier releases did', () => {

@@ -142,12 +142,11 @@ describe('mistakes in docs/reference/errors.md', () => {
   });
 
   it('warns of operations that cannot run', () => {
-    const updates = { b: { ...OPERATION, ordring: 'causal', apply: () => {} }, c: CAUSAL };
+    const updates = { b: { ...OPERATION, apply: () => {} }, c: CAUSAL };
     expect(serviceWith({ queries: { a: OPERATION }, updates }).warnings).to.deep.equal([
       'the query a has no function `run`, so every call fails',
       "the update b has no `ordering`, so it cannot run: add ordering: 'causal' or 'forced'",
       'the update c has no function `apply`, so every call fails',
-      '`b.ordring` is ignored: did you mean ordering?',
     ]);
   });
 

@@ -56,25 +56,46 @@ fieldsOf<{ x: 1; y?: 1 }>()(['x']);
 describe('an unknown field of a definition', () => {
   const lookup = { found: args, look: allow, lock: allow };
   const cases: [fields: object, complaint: string][] = [
-    [{ editon: 3 }, '`editon` is ignored: did you mean edition?'],
-    [{ schema: { forcd: '' } }, '`schema.forcd` is ignored: did you mean forced?'],
-    [{ scopes: { by: [], tables: ['books'] } }, '`scopes` is ignored'],
-    [{ queries: { list: { ...list, check: allow } } }, '`list.check` never runs'],
-    [{ queries: { list: { ...list, administrator: true } } }, '`list.administrator` never runs'],
+    [{ editon: 3 }, '`editon` is unknown: did you mean edition?'],
+    [{ schema: { forcd: '' } }, '`schema.forcd` is unknown: did you mean forced?'],
+    [{ scopes: { by: [], tables: ['books'] } }, 'write scopes: { NAME'],
+    [{ queries: { list: { ...list, check: allow } } }, '`list.check` would never run'],
+    [
+      { queries: { list: { ...list, administrator: true } } },
+      '`list.administrator` would never run',
+    ],
     [{ queries: { list: { ...list, lookup } } }, 'belongs to a causal update or a forced update'],
     [{ updates: { add: { ...add, chek: allow } } }, 'did you mean check?'],
     [{ updates: { add: { ...add, adminOnly: true } } }, 'did you mean administrator?'],
-    [{ updates: { add: { ...add, lookup } } }, '`add.lookup.lock` is ignored: did you mean look?'],
-    [
-      { updates: undefined, mutations: { add } },
-      'if it has none; `mutations` is ignored: did you mean updates?',
-    ],
+    [{ updates: { add: { ...add, lookup } } }, '`add.lookup.lock` is unknown: did you mean look?'],
+    [{ updates: undefined, mutations: { add } }, '`mutations` is unknown: did you mean updates?'],
     [{ tables: { books: { ...books, index: [] } } }, 'did you mean indexes?'],
     [{ scopes: { all: { by: [], alow: allow } } }, 'did you mean allow?'],
   ];
   for (const [fields, complaint] of cases)
-    it(`gets: ${complaint}`, async () =>
-      void expect(await complaintsOf(fields)).to.include(complaint));
+    it(`stops the start with: ${complaint}`, () =>
+      void expect(() => library(fields)).to.throw(complaint));
+
+  it('stops the start if a scope has only its guard, or an instance of a class has a guard', () => {
+    expect(() => library({ scopes: { all: { queries: ['list'], allow } } })).to.throw(
+      'needs the lists',
+    );
+    class List {
+      readonly args = args;
+      readonly table = 'books';
+      run(): string {
+        return this.table;
+      }
+    }
+    expect(library({ queries: { list: new List() } }).warnings).to.deep.equal([]);
+    const guarded = Object.assign(new List(), { administrator: true });
+    expect(() => library({ queries: { list: guarded } })).to.throw('would never run');
+  });
+
+  it('is no mistake if it is undefined or a symbol', () => {
+    const queries = { list: { ...list, check: undefined, [Symbol('tag')]: 1 } };
+    expect(library({ queries }).warnings).to.deep.equal([]);
+  });
 
   it('is in no built-in service, and only a missing edition warns a founder', () => {
     for (const { warnings, foundingWarning } of services.values())

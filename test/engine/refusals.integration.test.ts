@@ -11,7 +11,9 @@ import { HearsayProcess } from '../tools/cli/hearsay-process.js';
 const SOURCE = `import { defineService, refuse } from 'hearsay';
 import { z } from 'zod';
 const args = z.object({ how: z.string() });
+const CLOSED = refuse('closed');
 function judge(how: string, otherwise?: unknown) {
+  if (how === 'pass') return [CLOSED, otherwise][1];
   const refusal = refuse('staff only');
   if (how === 'throw') throw refusal;
   return how === 'return' ? refusal : otherwise;
@@ -30,6 +32,7 @@ export default defineService({
     checked: { ...causal, check: (db, { how }) => judge(how) },
     merged: { ...causal, apply: (db, { how }) => judge(how, db.put('rows', { how })) },
     ordered: { ordering: 'forced', args, apply: (db, { how }) => judge(how, db.put('rows', { how }) ?? null) },
+    logged: { ...causal, logs: 'call', apply: (db, { how }) => judge(how, db.put('rows', { how })) },
     looked: { ...causal, lookup: { found: z.object({}), look: async ({ how }) => judge(await how, {}) } },
   },
 });`;
@@ -74,22 +77,21 @@ describe('a refusal of a service file', () => {
     rmSync(folder, { recursive: true, maxRetries: 5 });
   });
 
-  it('refuses if it is returned or thrown, writes nothing, and is no fault', async () => {
+  it('refuses if it is returned, thrown or dropped, writes nothing, and is no fault', async () => {
     for (const name of OPERATIONS) {
       const code = name === 'ruled' ? 'UNAUTHORIZED' : 'REFUSED';
-      for (const how of ['return', 'throw'])
+      for (const how of ['return', 'throw', 'drop'])
         expect(await outcomeOf(name, how), `${name} ${how}`).to.equal(`${code}: staff only`);
     }
+    expect(await outcomeOf('logged', 'drop')).to.equal('REFUSED: staff only');
     expect((await client.query('rows')).value).to.deep.equal([]);
     expect(await faults()).to.deep.equal([]);
   });
 
-  it('lets the call pass if it is dropped, and shows its line in the terminal and the console', async () => {
-    for (const name of OPERATIONS) {
-      expect(await outcomeOf(name, 'drop'), name).to.equal('passed');
-      await up.untilSaid(new RegExp(`warning: in ${name}, refuse.*guarded\\.ts:5:`));
+  it('refuses no other call, and nothing if it was made outside a call', async () => {
+    for (const name of [...OPERATIONS, 'logged']) {
+      const outcomes = await Promise.all([outcomeOf(name, 'drop'), outcomeOf(name, 'pass')]);
+      expect(outcomes.at(-1), name).to.equal('passed');
     }
-    const located = (await faults()).filter(({ frames }) => frames[0]?.includes('guarded.ts:5:'));
-    expect(located.map(({ operation }) => operation)).to.have.members(OPERATIONS);
   });
 });

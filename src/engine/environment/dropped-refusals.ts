@@ -1,4 +1,7 @@
-/** Notices a call of service code that makes a refusal and then passes, as after `if (…) refuse(…);` without `return`. */
+/**
+ * Notices a refusal that `orRefusal` cannot see, as after `if (…) refuse(…);` without `return`. A lookup is asynchronous, and the
+ * execution of a logged call must end alike in every release.
+ */
 
 import { refusalObservers } from '../../base/refusal.js';
 import { ownFramesOf } from '../../base/text/failure-text.js';
@@ -12,10 +15,10 @@ let isObserving = false;
 export function observeRefusals(): void {
   if (isObserving) return;
   isObserving = true;
-  refusalObservers().push((maker) => {
+  refusalObservers().push((maker, message) => {
     const call = currentCall();
     if (call === undefined || call.refusal !== undefined) return;
-    call.refusal = new Error(MESSAGE);
+    call.refusal = new Error(MESSAGE, { cause: message });
     Error.captureStackTrace(call.refusal, maker);
   });
 }

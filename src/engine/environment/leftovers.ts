@@ -1,5 +1,7 @@
 /** Contains what a service's functions leave behind: promises, timers, sockets and listeners (rule A19). */
 
+import { HearsayError } from '../../base/errors.js';
+import { failureText } from '../../base/text/failure-text.js';
 import type { Outside } from '../contract/contract.js';
 import type { Service } from '../service/define.js';
 import { isUnfulfilled } from './promise-state.js';
@@ -12,7 +14,7 @@ export interface LeftoverListener {
   readonly onLeft: (call: ServiceCall, what: string) => void;
   /** Work that `call` has started has thrown or rejected. */
   readonly onUncaught: ServiceCall['onUncaught'];
-  /** A function has made a refusal, and has then let its call pass. */
+  /** The `apply` of a logged call has made a refusal, and has then let its call pass. */
   readonly onDropped?: OnDropped;
 }
 
@@ -31,8 +33,6 @@ const WORDS: Readonly<Record<string, string>> = {
   [FINALIZER]: 'a finalizer',
   [PROCESS_LISTENER]: 'a listener of the process',
 };
-
-const decidesNothing = (): boolean => false;
 
 const originals = new WeakMap<Service, Service>();
 
@@ -55,7 +55,7 @@ export function containLeftovers(
   const start = <Result>(part: string, operation: string | null, work: () => Result): Result =>
     runAs(waitingCall(part, operation), work);
 
-  /** Most methods throw if the service refuses. The others need `hasPassed`. */
+  /** Only a logged call needs `hasPassed`, because a dropped refusal refuses every other call. */
   function complete<Result>(
     part: string,
     operation: string | null,
@@ -64,17 +64,14 @@ export function containLeftovers(
   ): Result {
     const call: ServiceCall = { part, operation, onUncaught, created: null };
     const result = runAs(call, work);
-    if (call.refusal !== undefined && (hasPassed?.(result) ?? true))
-      onDropped?.(call, call.refusal);
+    if (call.refusal !== undefined && hasPassed?.(result) === true) onDropped?.(call, call.refusal);
     const what = call.created === null ? undefined : wordsOf(call.created);
     if (what !== undefined) onLeft(call, what);
     return result;
   }
 
   const inSchema = <Result>(operation: string, work: () => Result): Result =>
-    service.parsesPlainly(operation)
-      ? work()
-      : complete('a schema', operation, work, decidesNothing);
+    service.parsesPlainly(operation) ? work() : complete('a schema', operation, work);
 
   const { scopes, recording } = service;
   const contained: Service = {
@@ -84,22 +81,24 @@ export function containLeftovers(
     async lookUp(operation, args, user, outside) {
       const call = waitingCall('the lookup', operation);
       const found = await runAs(call, () => service.lookUp(operation, args, user, apart(outside)));
-      if (call.refusal !== undefined) onDropped?.(call, call.refusal);
-      return found;
+      if (call.refusal === undefined) return found;
+      throw new HearsayError('REFUSED', failureText(call.refusal.cause ?? call.refusal));
     },
     check: (db, operation, args, user, claims) =>
-      complete(
-        withRule('check'),
-        operation,
-        () => service.check(db, operation, args, user, claims),
-        (refusal) => refusal === undefined,
+      complete(withRule('check'), operation, () =>
+        service.check(db, operation, args, user, claims),
       ),
     query: (db, operation, args, user, claims, around) =>
       complete(withRule('run'), operation, () =>
         service.query(db, operation, args, user, claims, around),
       ),
     apply: (db, operation, args, context) =>
-      complete('apply', operation, () => service.apply(db, operation, args, context)),
+      complete(
+        'apply',
+        operation,
+        () => service.apply(db, operation, args, context),
+        () => true,
+      ),
     applyForced: (db, operation, args, context) =>
       complete(
         'apply',
@@ -107,8 +106,7 @@ export function containLeftovers(
         () => service.applyForced(db, operation, args, context),
         ({ kind }) => kind === 'value',
       ),
-    forget: (db, before) =>
-      complete('forget', null, () => service.forget(db, before), decidesNothing),
+    forget: (db, before) => complete('forget', null, () => service.forget(db, before)),
     bringForward: (...given) => start('a migration', null, () => service.bringForward(...given)),
     seed: (db, source, progress) =>
       start('seed', null, () =>
@@ -124,12 +122,7 @@ export function containLeftovers(
         record: (operation, args, context) =>
           complete('apply', operation, () => recording.record(operation, args, context)),
         missingForCall: (db, operation, ...rest) =>
-          complete(
-            'apply',
-            operation,
-            () => recording.missingForCall(db, operation, ...rest),
-            decidesNothing,
-          ),
+          complete('apply', operation, () => recording.missingForCall(db, operation, ...rest)),
         decide: (db, operation, ...rest) =>
           complete('apply', operation, () => recording.decide(db, operation, ...rest)),
       },

@@ -84,7 +84,9 @@ export class QueryReader {
         if (error.code === 'REFUSED') return { kind: 'refused', message: failureText(error) };
         // As an outcome, a denial must be as fresh as an answer, and yields to a replica that executed the update.
         const isJudged =
-          query.caller !== undefined || BUILT_INS.get(query.operation)?.caller === 'user';
+          query.caller !== undefined ||
+          BUILT_INS.get(query.operation)?.caller === 'user' ||
+          (this.scopes !== undefined && query.precondition === null);
         if (error.code === 'UNAUTHORIZED' && isJudged)
           return { kind: 'denied', message: failureText(error) };
         throw error;

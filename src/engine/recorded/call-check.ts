@@ -1,7 +1,9 @@
-/** Finds the missing row that an update with `logs: 'call'` would edit, or the forced table that it would write (rules N9, N11). */
+/** Finds the missing row that an update with `logs: 'call'` would edit, or the forced table that it would write (rules N9, N11). Also finds a refusal that it would drop. */
 
 import { assert } from '../../base/assert.js';
 import { FatalError } from '../../base/errors.js';
+import { isRefusal, orRefusal } from '../../base/refusal.js';
+import { failureText } from '../../base/text/failure-text.js';
 import type { Database, SqlValue, StateDatabase } from '../../platform/ports/database.js';
 import { TableWriter } from '../merged/table-writer.js';
 import type { MergedTables } from '../merged/tables.js';
@@ -19,11 +21,19 @@ export interface CheckedCall {
   readonly apply: (db: Database) => unknown;
 }
 
-/** Returns the refusal for a forced table or for the first missing row, or null. Leaves `db` as it is. */
+/** Returns a dropped refusal, the refusal for a forced table or for the first missing row, or null. Leaves `db` as it is. */
 export function missingInCall(db: StateDatabase, call: CheckedCall): string | null {
-  const { tables, lend, apply } = call;
+  const { tables, lend } = call;
+  let dropped: string | null = null;
+  /** The execution would write in spite of a dropped refusal. It handles a returned or thrown refusal by itself. */
+  const apply = (recorder: Database): void => {
+    let hasPassed = false;
+    const outcome = orRefusal(() => void (hasPassed = !isRefusal(call.apply(recorder))));
+    if (hasPassed && isRefusal(outcome)) dropped = failureText(outcome);
+  };
   const missingAfter = (run: (writes: MergedWrite[]) => void): string | null => {
     const writes: MergedWrite[] = [];
+    dropped = null;
     try {
       run(writes);
     } catch (error) {
@@ -31,6 +41,7 @@ export function missingInCall(db: StateDatabase, call: CheckedCall): string | nu
       if (error instanceof FatalError) throw error;
     }
     return (
+      dropped ??
       forcedWriteIn(call.operation, writes) ??
       parentRemovalIn(call.operation, writes) ??
       missingIn(db, writes, needsIn(writes)) ??

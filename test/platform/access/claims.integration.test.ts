@@ -116,14 +116,13 @@ describe('claims', () => {
     );
   });
 
-  it('get a warning if their rule is misspelt, or is part of an operation', () => {
+  it('stop the start if their rule is misspelt, or is part of an operation', () => {
     const { authorize, ...input } = { ...inputOfService(kv), authorize: () => undefined };
     const queries = { get: { ...input.queries['get'], authorize } } as never;
     const wrong = { ...input, queries, authorise: authorize };
-    const fields = defineService(wrong).warnings?.map(
-      (line) => /^`(.*?)` never runs/.exec(line)?.[1],
+    expect(() => defineService(wrong)).to.throw(
+      /`authorise` would never.*`get.authorize` would never/,
     );
-    expect(fields).to.deep.equal(['authorise', 'get.authorize']);
     expect(prices.warnings).to.deep.equal([]);
   });
 

@@ -8,24 +8,17 @@ const args = z.object({ n: z.int() });
 const service = defineService({
   name: 'careless',
   edition: 3,
-  tables: { rows: { key: args.shape } },
-  queries: {
-    secret: {
-      args,
-      run() {
-        refuse('staff only');
-        return 1;
-      },
-    },
-  },
+  schema: { causal: 'CREATE TABLE rows (n INTEGER PRIMARY KEY) WITHOUT ROWID' },
+  queries: {},
   updates: {
     add: {
       ordering: 'causal',
+      logs: 'call',
       args,
       check: (_db, { n }) => (n === 0 ? refuse('not zero') : undefined),
       apply(db, { n }) {
         if (n === 1) refuse('not one');
-        db.put('rows', { n });
+        db.run('INSERT OR IGNORE INTO rows VALUES (?)', [n]);
       },
     },
     find: defineUpdate({
@@ -52,18 +45,14 @@ const warnedIn = ({ warnings = [] }: { warnings?: readonly string[] }): unknown[
     (warning) => /^in (\w+), refuse.*dropped-refusals\.test\.[jt]s:\d+/.exec(warning)?.[1],
   );
 
-describe('a dropped refusal in the test kit', () => {
-  it('gets one warning from checkConvergence, also in a query', async () => {
+describe('a dropped refusal of a logged call in the test kit', () => {
+  it('gets one warning from checkConvergence', async () => {
     expect(warnedIn(await checkConvergence(service, { makeUpdate, histories: 3 }))).to.deep.equal([
       'add',
-      'secret',
     ]);
   });
 
   it('gets one warning from simulate', async () => {
-    expect(warnedIn(await simulate(service, { makeUpdate }, { seed: 1 }))).to.have.members([
-      'add',
-      'secret',
-    ]);
+    expect(warnedIn(await simulate(service, { makeUpdate }, { seed: 1 }))).to.have.members(['add']);
   });
 });
