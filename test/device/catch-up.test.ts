@@ -198,9 +198,9 @@ describe('the declaration of a scope', () => {
     expect(() => define({}, { queries })).to.throw('`needs` of list must be a function');
   });
 
-  it('leaves a field `scopes` with another purpose alone, as earlier releases did', () => {
+  it('fails with `scopes` of another form', () => {
     for (const scopes of [['read', 'write'], { read: 'May read' }, null])
-      expect(define({}, { scopes })).to.not.have.property('scopes');
+      expect(() => define({}, { scopes })).to.throw(/scope/);
   });
 
   it('fails a rule that changes the prefix, instead of serving rows that it has not judged', async () => {

@@ -24,6 +24,8 @@ export interface CheckedCall {
 /** Returns a dropped refusal, the refusal for a forced table or for the first missing row, or null. Leaves `db` as it is. */
 export function missingInCall(db: StateDatabase, call: CheckedCall): string | null {
   const { tables, lend } = call;
+  // A front end asks for no check then.
+  if (tables.size === 0) return null;
   let dropped: string | null = null;
   /** The execution would write in spite of a dropped refusal. It handles a returned or thrown refusal by itself. */
   const apply = (recorder: Database): void => {
