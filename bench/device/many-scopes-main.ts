@@ -19,7 +19,7 @@ import { startServeCluster } from '../serve-cluster.js';
 import { markdownOf, rounded } from '../table.js';
 import { cpuMsOf } from './tab-turn.js';
 
-const FILL_ROWS = 5000;
+const FILL_ROWS = 2000;
 const TURNS = 7;
 const EDITS_A_TURN = 100;
 /** A watch paces its runs, so quicker edits of one workspace would share a run. */

@@ -9,7 +9,7 @@ const columns = { title: z.string(), edit: z.int() };
 export const lists = defineService({
   name: 'lists',
   version: 1,
-  edition: 2,
+  edition: 3,
   tables: { items: { key, columns } },
   queries: {
     list: {

@@ -115,7 +115,7 @@ export class Campaign {
       });
     });
     this.#consumer = options.changes
-      ? new ChaosConsumer(cluster.entrance, random.child('feed'), CHAOS_SERVICES[service].edition)
+      ? new ChaosConsumer(cluster.entrance, random.child('feed'))
       : null;
     this.#recoveries = new Recoveries(cluster.entrance);
     this.#scene = new ChaosScene({

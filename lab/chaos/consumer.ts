@@ -5,7 +5,6 @@ import { MemorySpool } from '../../src/base/byte-source.js';
 import type { Random } from '../../src/base/random.js';
 import { connectForCommand } from '../../src/client/connect.js';
 import { takeBackup } from '../../src/tools/cli/backups.js';
-import type { Edition } from '../../src/platform/ports/database.js';
 import { RealScheduler } from '../../src/platform/runtime/system.js';
 import { decodeSnapshot } from '../../src/server/replica/disk/snapshot.js';
 import type { Entrance } from '../processes/cluster.js';
@@ -20,14 +19,14 @@ export class ChaosConsumer {
   readonly #entrance: Entrance;
   readonly #consumer: FeedConsumer;
 
-  constructor(entrance: Entrance, random: Random, edition: Edition) {
+  constructor(entrance: Entrance, random: Random) {
     this.#entrance = entrance;
     const start = async () => {
       const options = { ...entrance.options, timeoutMs: LIFE_MS };
       const client = await connectForCommand([random.pick(entrance.urls)], options);
       return { client, crash: () => client.close() };
     };
-    this.#consumer = new FeedConsumer({ edition, random, pause: sleep, start, lifeMs: LIFE_MS });
+    this.#consumer = new FeedConsumer({ random, pause: sleep, start, lifeMs: LIFE_MS });
   }
 
   get summary(): string {

@@ -2,7 +2,6 @@
 
 import { fileURLToPath } from 'node:url';
 import type { Outside } from '../../src/engine/contract/contract.js';
-import type { Edition } from '../../src/platform/ports/database.js';
 import { hungryOutside, hungrySource } from '../sim/workloads/hungry.js';
 import { movieSource } from '../sim/workloads/movies.js';
 import type { ServiceName, Step } from '../sim/workloads/workload.js';
@@ -11,7 +10,6 @@ import type { InitialData } from './initial-data.js';
 export interface ChaosService {
   /** The module of a service that is not built in. */
   readonly file?: string;
-  readonly edition: Edition;
   /** What it begins with; null: the shipped data. */
   readonly initial: InitialData | null;
   /** What its lookups find; null: it has none. */
@@ -32,7 +30,6 @@ export interface ChaosService {
 
 export const CHAOS_SERVICES: Readonly<Record<ServiceName, ChaosService>> = {
   kv: {
-    edition: 1,
     initial: null,
     outside: null,
     requestsPerSecond: 90,
@@ -48,7 +45,6 @@ export const CHAOS_SERVICES: Readonly<Record<ServiceName, ChaosService>> = {
     hasKeys: true,
   },
   movies: {
-    edition: 1,
     // The shipped films have ratings of everybody.
     initial: {
       source: movieSource,
@@ -66,7 +62,6 @@ export const CHAOS_SERVICES: Readonly<Record<ServiceName, ChaosService>> = {
     hasKeys: false,
   },
   hungry: {
-    edition: 1,
     initial: { source: hungrySource, files: ['menu.csv', 'motd.csv'] },
     outside: hungryOutside,
     requestsPerSecond: 25,
@@ -84,7 +79,6 @@ export const CHAOS_SERVICES: Readonly<Record<ServiceName, ChaosService>> = {
     hasKeys: false,
   },
   boards: {
-    edition: 3,
     file: fileURLToPath(new URL('../sim/workloads/boards-service.js', import.meta.url)),
     initial: null,
     outside: null,

@@ -96,7 +96,7 @@ export const migratingMember = (state: State): Subject => ({
   ],
 });
 
-/** A lone member of edition 3, whose forced tables migrate through the log (rule N7). */
+/** A lone member, whose forced tables migrate through the log (rule N7). */
 export const recordingMember = (state: State): Subject => ({
   name: `forced-migration-${state}`,
   weight: 1,

@@ -4,7 +4,7 @@ import { receiptOf, RECEIPTS_TEXT } from './receipts.js';
 
 export type SaleKind = 'small' | 'large' | 'forced';
 
-/** Versions 1 and 2 have edition 2. Versions 3 and 4 have edition 3, and begin with new data. Version 5 has files. Version 7 only adds to version 6. */
+/** Versions 1 and 2 have scopes. Versions 3 and 4 have forced tables, and begin with new data. Version 5 has files. Version 7 only adds to version 6. */
 export const VERSIONS = [1, 2, 3, 4, 5, 6, 7] as const;
 export type Version = (typeof VERSIONS)[number];
 
@@ -57,7 +57,7 @@ export const ownService = (name: Version): SalesService => ({
 });
 
 /** Version 4 divides the stored counts by 10. So `times` also shows a migration that ran twice, or at another position. */
-const recordingText = (
+const migratingText = (
   version: Version,
   unit = version === 3 ? 10 : 1,
 ): string => `import { defineService } from 'hearsay';
@@ -78,7 +78,7 @@ export default defineService({
 `;
 
 /** `times` shows an update that took effect twice, and the migration of version 2 fails if it runs twice. */
-const callingText = (version: Version): string => `import { defineService } from 'hearsay';
+const scopedText = (version: Version): string => `import { defineService } from 'hearsay';
 import { z } from 'zod';
 const [shop, id, padding] = [z.string(), z.string(), z.string()];
 const sale = (ordering) => ({
@@ -90,7 +90,7 @@ const sale = (ordering) => ({
   },
 });
 export default defineService({
-  name: 'sales', version: ${version}, edition: 2,
+  name: 'sales', version: ${version}, edition: 3,
   ${version === 2 ? "migrations: { 2: 'ALTER TABLE sales RENAME COLUMN note TO remark' }," : ''}
   tables: { sales: { key: { shop, id }, columns: { padding, ${version === 2 ? 'remark' : 'note'}: z.string().default('') }, counters: ['times'] } },
   scopes: { ofShop: { by: ['shop'], tables: ['sales'], queries: ['sales'], allow: () => true } },
@@ -125,5 +125,5 @@ export default defineService({
 
 export function serviceText(version: Version): string {
   if (version === RECEIPTS.name) return RECEIPTS_TEXT;
-  return (version <= 2 ? callingText : version <= 4 ? recordingText : addingText)(version);
+  return (version <= 2 ? scopedText : version <= 4 ? migratingText : addingText)(version);
 }

@@ -15,60 +15,47 @@ import { withShops } from './rows/shops-service.js';
 import { withTenants } from './clients/tenants.js';
 import { withTickets } from './tickets/tickets-service.js';
 import { withOffice } from './transactions/office-service.js';
-import { boardsIn } from './workloads/boards-service.js';
-import { inEdition2, recordedKv, withLoggedCalls } from './workloads/editions.js';
+import { service as boards } from './workloads/boards-service.js';
 import { hungryOutside, hungrySource } from './workloads/hungry.js';
 import { movieSource } from './workloads/movies.js';
+import { recordedKv } from './workloads/recorded-kv.js';
 import type { WorldComponents } from './world.js';
 
 export const WORLD_COMPONENTS: WorldComponents = {
-  openDatabase: (_machine, _member, edition = 1) => openSqlDatabase({ edition }),
+  openDatabase: () => openSqlDatabase({ edition: 3 }),
   settled: () => new Promise((resolve) => setImmediate(resolve)),
 };
 
 export async function makeComponents(): Promise<PlayComponents> {
   return {
     ...WORLD_COMPONENTS,
-    loadDeviceSqlite: () => loadSqlJsModule(2),
+    loadDeviceSqlite: () => loadSqlJsModule(3),
     services: {
-      kv: await simulated(kv, NO_SOURCE),
-      movies: await simulated(movies, movieSource),
-      hungry: await simulatedHungry(hungry),
-      boards: await simulatedBoards(boardsIn(2)),
-    },
-    laterEditions: {
-      2: {
-        kv: await simulated(inEdition2(kv), NO_SOURCE),
-        hungry: await simulatedHungry(inEdition2(hungry)),
+      kv: await simulated(withTransactions(recordedKv()), NO_SOURCE),
+      movies: await simulated(withTickets(movies), movieSource),
+      hungry: {
+        ...(await simulated(withTransactions(hungry), hungrySource)),
+        outside: hungryOutside,
       },
-      3: {
-        kv: await simulated(
-          withShops(withOffice(withFolders(withTickets(recordedKv())))),
-          NO_SOURCE,
-        ),
-        hungry: await simulatedHungry(
-          withShops(withOffice(withFolders(withTickets(withLoggedCalls(hungry))))),
-        ),
-        boards: await simulatedBoards(withTickets(boardsIn(3))),
-      },
+      boards: await simulated(
+        withRooms(withTickets(boards)),
+        NO_SOURCE,
+        withRooms(withTickets(boards), true),
+      ),
     },
+    builtInKv: await simulated(withTransactions(kv), NO_SOURCE),
   };
 }
 
-const simulatedHungry = async (plain: Service): Promise<SimulatedService> => ({
-  ...(await simulated(plain, hungrySource)),
-  outside: hungryOutside,
-});
-
-const simulatedBoards = (plain: Service): Promise<SimulatedService> =>
-  simulated(withRooms(plain), NO_SOURCE, withRooms(plain, true));
+const withTransactions = (plain: Service): Service =>
+  withShops(withOffice(withFolders(withTickets(plain))));
 
 /** Nothing to begin with. */
 const NO_SOURCE: Source = { label: 'nothing', rows: () => [] };
 
 async function simulated(plain: Service, source: Source, next = plain): Promise<SimulatedService> {
   const service = withMarks(plain, next);
-  const database = await openSqlDatabase({ edition: service.edition });
+  const database = await openSqlDatabase({ edition: 3 });
   service.createTables(database);
   service.seed(database, source, () => {});
   const initialState = database.export();

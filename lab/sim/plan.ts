@@ -5,7 +5,6 @@
 
 import { type Random, SeededRandom } from '../../src/base/random.js';
 import { RELEASES } from '../../src/compat/capabilities.js';
-import type { Edition } from '../../src/platform/ports/database.js';
 import type { MemoryNetworkInit } from '../network/memory-transport.js';
 import { FAULT_KINDS, type FaultKind } from './faults.js';
 import { BRANCH_FAULTS } from './faults/branches.js';
@@ -17,7 +16,8 @@ import type { ServiceName, Workload } from './workloads/workload.js';
 export interface Plan {
   readonly seed: number;
   readonly service: ServiceName;
-  readonly edition: Edition;
+  /** `kv` is the built-in service, which logs its calls. Otherwise it is a twin that records its writes. */
+  readonly hasBuiltInKv: boolean;
   readonly members: 'founded' | 'listed';
   /** Keeps a listed cluster in epoch 1, so that faults also strike while it forms; null: as in production. */
   readonly formingMs: number | null;
@@ -65,11 +65,11 @@ export interface Plan {
   readonly hasConsumer: boolean;
   /** The service has claims and a rule, and some callers of one user differ in their claims. */
   readonly hasTenants: boolean;
-  /** In edition 3, a further client edits rows that may be missing. */
+  /** A further client edits rows that may be missing. */
   readonly hasTickets: boolean;
   /** With transactions, further clients fill and remove rows that refer to each other. */
   readonly hasFolders: boolean;
-  /** In edition 3, further clients send forced updates that read. */
+  /** Further clients send forced updates that read. */
   readonly hasTransactions: boolean;
   /** With transactions, two devices create scopes, and edit rows that they have only predicted. */
   readonly hasShops: boolean;
@@ -134,7 +134,8 @@ export function drawPlan(seed: number): Plan {
     minZones: 1,
     sites: hasSites ? drawSites(geography, replicas) : null,
     service,
-    edition: drawEdition(random.child('edition'), service),
+    // No seed that a test names draws the built-in kv from this stream.
+    hasBuiltInKv: random.child('built-in-5').chance(1, 5),
     members,
     formingMs: forming.pick([false, true]) ? 1000 + forming.below(5000) : null,
     replicas,
@@ -195,20 +196,14 @@ function drawOlderHosts(random: Random): string[] {
   return random.chance(1, 6) ? someOf(random, ['rm-1', 'rm-2', 'rm-3', 'fe-1'], 2) : [];
 }
 
-/** No release before 0.6.0 runs edition 3. */
-export const olderProtocolOf = ({ edition }: Plan): number =>
-  RELEASES[edition < 3 ? '0.4.0' : '0.6.0'].protocol;
+export const olderProtocolOf = (_: Plan): number => RELEASES['0.6.0'].protocol;
 
-/** Prefers edition 3, which new services use. The tables of movies have row ids, which only edition 1 allows. */
-function drawEdition(random: Random, service: ServiceName): Edition {
-  if (service === 'movies') return 1;
-  if (service !== 'boards' && random.chance(1, 10)) return 1;
-  return random.chance(1, 5) ? 2 : 3;
-}
+export const runsBuiltInKv = (plan: Pick<Plan, 'service' | 'hasBuiltInKv'>): boolean =>
+  plan.hasBuiltInKv && plan.service === 'kv';
 
 /** The model of the boards cannot follow a write time that the primary has lifted. */
-export const runsTransactions = ({ hasTransactions, edition, service }: Plan): boolean =>
-  hasTransactions && edition >= 3 && (service === 'kv' || service === 'hungry');
+export const runsTransactions = ({ hasTransactions, service }: Plan): boolean =>
+  hasTransactions && (service === 'kv' || service === 'hungry');
 
 /** An older host reports no keys, so a device would send an edit to the row that has taken its number (rule N12). */
 export const runsShops = (plan: Plan): boolean =>
@@ -253,7 +248,7 @@ export function describePlan(plan: Plan): string {
     plan.devices === 0
       ? ''
       : `, ${plan.devices} devices${away}${plan.hasRestore ? ', a restore' : ''}`;
-  const tickets = plan.hasTickets && plan.edition >= 3 ? ', tickets' : '';
+  const tickets = plan.hasTickets ? ', tickets' : '';
   const folders = plan.hasFolders ? ', folders' : '';
   const transactions = runsTransactions(plan) ? `, transactions${folders}` : '';
   const shops = runsShops(plan) ? ', shops' : '';
@@ -262,7 +257,7 @@ export function describePlan(plan: Plan): string {
     .join('');
   const hosts = `${plan.serves ? ' under serve' : ''}${plan.hasPages ? ' on pages' : ''}${plan.hasReaders ? ' with readers' : ''}${older}`;
   return (
-    `${replicas} replicas (${members})${sites}${branches}, ${frontends} front ends${zones}, ${clients} clients of ${service} in edition ${plan.edition}${values}: ` +
+    `${replicas} replicas (${members})${sites}${branches}, ${frontends} front ends${zones}, ${clients} clients of ${runsBuiltInKv(plan) ? 'the built-in kv' : service}${values}: ` +
     `${workloads.map(({ name }) => name).join(', ')}${plan.hasWatches ? ', watches' : ''}` +
     `${plan.hasBursts ? ', bursts' : ''}${plan.hasConsumer ? ', a consumer' : ''}${plan.hasTenants ? ', claims' : ''}${tickets}${transactions}${shops}${devices}${plan.hasRows ? ', rows' : ''}; faults: ` +
     `${faults.map(({ name }) => name).join(', ')} (${plan.faultsAtOnce} at once, every ` +

@@ -23,7 +23,14 @@ import {
 import { withLosses } from './checks/losses.js';
 import { Ledger } from './offline/ledger.js';
 import { OfflineClients } from './offline/offline-clients.js';
-import { drawPlan, olderProtocolOf, type Plan, runsShops, runsTransactions } from './plan.js';
+import {
+  drawPlan,
+  olderProtocolOf,
+  type Plan,
+  runsBuiltInKv,
+  runsShops,
+  runsTransactions,
+} from './plan.js';
 import { SimulatedPlayer } from './clients/players.js';
 import { RangeWatches } from './clients/range-watches.js';
 import { HistoryRecorder } from './checks/recorder.js';
@@ -62,17 +69,14 @@ export interface SimulatedService {
 export interface PlayComponents extends WorldComponents {
   /** Each seed gets a new instance, because crashed tabs leave their databases open and would fill a shared one. */
   readonly loadDeviceSqlite: () => Promise<SqlJs>;
-  /** Each service in its oldest edition. */
   readonly services: Readonly<Record<Plan['service'], SimulatedService>>;
-  readonly laterEditions: Readonly<
-    Partial<Record<Plan['edition'], Partial<PlayComponents['services']>>>
-  >;
+  readonly builtInKv: SimulatedService;
 }
 
 export const simulatedServiceOf = (
-  { service, edition }: Pick<Plan, 'service' | 'edition'>,
-  { services, laterEditions }: PlayComponents,
-): SimulatedService => laterEditions[edition]?.[service] ?? services[service];
+  plan: Pick<Plan, 'service' | 'hasBuiltInKv'>,
+  { services, builtInKv }: PlayComponents,
+): SimulatedService => (runsBuiltInKv(plan) ? builtInKv : services[plan.service]);
 
 export interface PlayOptions {
   /** Keep what all processes trace: the story. */
@@ -183,7 +187,7 @@ class Run {
       },
       components,
     );
-    this.#world.features.add(`edition ${service.edition}`);
+    if (runsBuiltInKv(plan)) this.#world.features.add('built-in kv');
     if (sites !== null) this.#world.network.distanceMs = (from, to) => distanceMs(sites, from, to);
     if (sites !== null) this.#world.features.add('sites');
     if (plan.olderHosts.length > 0) this.#world.features.add(`protocol ${olderProtocol}`);
@@ -333,7 +337,7 @@ class Run {
   }
 
   async #playTickets(): Promise<void> {
-    if (!this.#plan.hasTickets || this.#world.service.edition < 3) return;
+    if (!this.#plan.hasTickets) return;
     this.#inspector = new Inspector(this.#world, this.#random.child('tickets'));
     await this.#inspector.play(() => this.#isOvertime());
   }

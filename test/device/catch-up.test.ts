@@ -24,7 +24,7 @@ const SCOPE = TRACKER.scopes?.byName.get('workspace') as Scope;
 const GROUP = new LocalService(TRACKER).groupNamed('["workspace","w"]') as Group;
 
 async function newEngine(service = TRACKER): Promise<Engine> {
-  const database = await openSqlDatabase({ edition: 2 });
+  const database = await openSqlDatabase({ edition: 3 });
   service.createTables(database);
   return new Engine({ service, database });
 }
@@ -170,7 +170,7 @@ describe('the declaration of a scope', () => {
   const allow = (): boolean => true;
   const define = (scope: object, more: object = {}) =>
     defineService({
-      ...{ name: 'own', version: 1, edition: 2, queries: { list }, updates: {} },
+      ...{ name: 'own', version: 1, edition: 3, queries: { list }, updates: {} },
       tables: { tasks: { key }, counts: { key: { team: z.int() } }, tags: { key: { id: key.id } } },
       schema: { forced: 'CREATE TABLE members (team TEXT PRIMARY KEY) WITHOUT ROWID' },
       scopes: { team: { by: ['team'], tables: ['tasks'], queries: ['list'], allow, ...scope } },
@@ -188,7 +188,6 @@ describe('the declaration of a scope', () => {
     [{ table: [] }, {}, 'has no field "table"'],
     [{ allow: undefined }, { authorize: () => {} }, 'so it needs `allow`'],
     [{ allow: true }, {}, 'return true for the callers who may hold them'],
-    [{}, { edition: 1 }, 'needs `edition: 3`'],
     [{}, { queries: { list, team: list } }, 'both a scope and an operation'],
   ] as const)
     it(`fails with: ${message}`, () => void expect(() => define(scope, more)).to.throw(message));

@@ -150,7 +150,7 @@ const serviceOf = (ways: [string, Way][]): Service =>
   defineService({
     name: 'notes',
     version: 1,
-    edition: 2,
+    edition: 3,
     tables: {
       notes: {
         key: { ws: text, way: text, id: text },

@@ -167,8 +167,8 @@ describe('local queries', function () {
 
   it('leave other queries to the cluster', () =>
     RowScene.play(async (rows) => {
-      await rows.update('pay', { id: 'i0', amount: 73_519 });
       await rows.update('fill', { from: 0, count: 1 });
+      await rows.update('pay', { id: 'i0', amount: 73_519 });
       const { watch } = await rows.open();
       await rows.agrees(watch('counts'), 'counts');
       await rows.agrees(watch('payroll'), 'payroll');

@@ -30,7 +30,7 @@ const check = () => (isClosed ? refuse('closed') : undefined);
 /** Version 2 has one more argument, and one more update. */
 const reportsOf = (version: number, hasUrgent = version > 1): Service =>
   defineService({
-    ...{ name: 'reports', edition: 2, version, migrations: version > 1 ? { 2: '' } : {} },
+    ...{ name: 'reports', edition: 3, version, migrations: version > 1 ? { 2: '' } : {} },
     tables: {
       reports: { key, columns: { notes: text.max(20).default('') } },
       cards: { key, counters: ['points'] },

@@ -10,7 +10,7 @@ const ISSUE = WS.extend({ id: text });
 export const OFFICE = defineService({
   name: 'office',
   version: 1,
-  edition: 2,
+  edition: 3,
   tables: {
     issues: {
       key: { ws: text, id: text },

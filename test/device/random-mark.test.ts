@@ -11,7 +11,7 @@ import { RowScene } from './scene.js';
 const [about, text] = ['A test', z.string()];
 
 const VOUCHERS: Service = defineService({
-  ...{ name: 'vouchers', version: 1, edition: 2 },
+  ...{ name: 'vouchers', version: 1, edition: 3 },
   tables: { vouchers: { key: { ws: text, code: text }, columns: { luck: z.number() } } },
   scopes: { shop: { by: ['ws'], tables: ['vouchers'], queries: ['all'], allow: () => true } },
   queries: {

@@ -252,7 +252,7 @@ describe('the rows on a device, after a release', function () {
     return defineService({
       ...{
         name: 'tally',
-        edition: 2,
+        edition: 3,
         version,
         migrations: version > 1 ? { 2: renames.join(';') } : {},
       },

@@ -20,7 +20,7 @@ import { between, cut, mend } from '../world/crowd.js';
 
 export const TRACKER = trackerOf(defineService);
 
-export const sqlite = await loadSqlJsModule(2);
+export const sqlite = await loadSqlJsModule(3);
 
 interface TabInit {
   readonly logs?: MemoryLogs;

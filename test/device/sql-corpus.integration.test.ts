@@ -142,7 +142,7 @@ describe('the SQL corpus', () => {
   });
 
   it("finds the extensions and SQLite's own functions after a device has stored an image", async () => {
-    const db = new DeviceDatabase(await loadSqlJsModule(2), null);
+    const db = new DeviceDatabase(await loadSqlJsModule(3), null);
     db.export();
     expect(db.get("SELECT reverse('ab') || log(100) AS text")).to.deep.equal({ text: 'ba2.0' });
     db.close();

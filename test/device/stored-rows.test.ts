@@ -18,12 +18,21 @@ const issuesIn = ({ value }: QueryState): number | undefined =>
 
 const FULL = new HearsayError('TOO_LARGE', 'the storage is full');
 
+/** The writes of more issues would exceed `recordedBytes`. */
+const ISSUES_AN_UPDATE = 300;
+
+async function fill(rows: RowScene, first: number, count: number): Promise<void> {
+  const end = first + count;
+  for (let from = first; from < end; from += ISSUES_AN_UPDATE)
+    await rows.update('fill', { from, count: Math.min(ISSUES_AN_UPDATE, end - from) });
+}
+
 describe('the rows of a scope', function () {
   this.timeout(30_000);
 
   it('arrive with progress, continue after a crash, and show only as a whole', () =>
     RowScene.play(async (rows) => {
-      await rows.update('fill', { from: 0, count: 600 });
+      await fill(rows, 0, 600);
       const first = await rows.open();
       const partial = first.watch('counts');
       await rows.becomes(partial, 'half the rows', ({ progress }) => (progress ?? 0) > 0.5);
@@ -62,7 +71,7 @@ describe('the rows of a scope', function () {
         await rows.agrees(shown, 'counts');
         expect(second.received.rows).to.equal(20);
         second.tab.goOffline();
-        await rows.update('fill', { from: 1000, count: 900 });
+        await fill(rows, 1000, 900);
         second.tab.goOnline();
         await rows.agrees(shown, 'counts');
         await rows.update('wipe', { ws: undefined });
@@ -113,7 +122,7 @@ describe('the rows of a scope', function () {
         [3, 700],
         [703, 1],
       ] as const) {
-        await rows.update('fill', { from, count });
+        await fill(rows, from, count);
         await rows.becomes(shown, 'the new rows', (state) => issuesIn(state) === from + count);
       }
     }));

@@ -9,7 +9,7 @@ import { blocks } from './pages.js';
 const PAGE = 'docs/reference/sql.md';
 
 describe(PAGE, () => {
-  it('has a SELECT whose ties are ordered, and an UPDATE that repairs text of edition 1', async () => {
+  it('has a SELECT whose ties are ordered, and an UPDATE that repairs numbers in text', async () => {
     const [select = '', update = '', ...others] = [PAGE, 'docs/reference/upgrades.md'].flatMap(
       (page) => blocks(page, '\\w*'),
     );
@@ -17,7 +17,7 @@ describe(PAGE, () => {
     const service = defineService({
       name: 'shop',
       version: 1,
-      edition: 2,
+      edition: 3,
       schema: {
         forced: `CREATE TABLE jobs (rank INTEGER PRIMARY KEY, id, worker, due) WITHOUT ROWID;
           CREATE TABLE products (id INTEGER PRIMARY KEY, barcode TEXT) WITHOUT ROWID`,

@@ -41,19 +41,18 @@ describe('a file column', () => {
     ]).to.deep.equal([true, false, false, false]);
   });
 
-  it('needs edition 3, one scope, and a column of its own', () => {
-    const defining = (edition: 2 | 3, column: z.ZodType) => () =>
+  it('needs one scope and a column of its own', () => {
+    const defining = (column: z.ZodType) => () =>
       defineService({
         name: 's',
         version: 1,
-        edition,
+        edition: 3,
         tables: { t: { key: { id: z.string() }, columns: { column } } },
         queries: {},
         updates: {},
       });
-    expect(defining(2, image)).to.throw('edition: 3');
-    expect(defining(3, image.nullable().default(null))).to.throw('exactly one scope');
-    expect(defining(3, z.array(image))).to.throw('its own column');
+    expect(defining(image.nullable().default(null))).to.throw('exactly one scope');
+    expect(defining(z.array(image))).to.throw('its own column');
   });
 
   it('names a file in each scope, also beyond a page of equal references', async () => {

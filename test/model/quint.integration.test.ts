@@ -34,7 +34,7 @@ const FAULTS = [
   },
 ];
 
-const EDITION_3_FAULTS = {
+const RECORDING_FAULTS = {
   'second-bodies.qnt': [
     [
       'the last body to arrive counts',
@@ -82,7 +82,7 @@ describe('the model under Quint', function () {
     return file;
   }
 
-  for (const [name, faults] of Object.entries(EDITION_3_FAULTS)) {
+  for (const [name, faults] of Object.entries(RECORDING_FAULTS)) {
     const file = join(MODEL_FILE, '..', name);
     const isBroken = (model: string) =>
       breaksInvariant(model, { seed: 1, runs: 1000, steps: 25, invariant: 'safe' });

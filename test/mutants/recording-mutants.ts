@@ -11,7 +11,6 @@ import type * as trialState from '../../src/engine/recorded/trial-state.js';
 import type * as trial from '../../src/engine/recorded/try-forced.js';
 import type * as hide from '../../src/engine/releases/rollback/hide.js';
 import type * as order from '../../src/replica/order/order.js';
-import type * as rollout from '../../src/server/frontend/rollout.js';
 import type * as migrator from '../../src/server/replica/state/migrator.js';
 import type * as signature from '../../src/server/shared/signatures/signature.js';
 import type { Mutant } from './mutant.js';
@@ -74,20 +73,6 @@ export const RECORDING_MUTANTS: readonly Mutant[] = [
       }),
     ],
     test: RELEASES,
-  },
-  {
-    id: 'records-before-adoption',
-    rule: 'N5',
-    about: 'a front end records writes while a replica runs edition 2',
-    wrappers: [
-      wrap<typeof rollout>('src/server/frontend/rollout.ts', {
-        FrontendRollout: (Real) => override(Real, { allStoreWrites: true }),
-      }),
-    ],
-    test: {
-      file: 'test/world/releases/one-body.test.ts',
-      title: 'is recorded as soon as the last replica',
-    },
   },
   {
     id: 'trials-ignore-each-other',

@@ -5,8 +5,7 @@ import type { StorageStep } from '../../lab/sim/hosts/memory-log.js';
 import { HearsayError } from '../../src/base/errors.js';
 import { LIMITS } from '../../src/base/limits.js';
 import { between, cut } from '../world/crowd.js';
-import { changesOf, DAY_MS, Scene, type Tab } from './scene.js';
-import { shopOf } from './shop.js';
+import { changesOf, Scene, type Tab } from './scene.js';
 
 const TEA = { item: 'tea' };
 
@@ -176,31 +175,6 @@ describe('a live query of a store', function () {
       await scene.becomes('the last sale', () => slowly.at(-1)?.value?.sold === 3);
       expect(soldIn(shown)).to.deep.equal([0, 3]);
     }));
-
-  it('keeps showing an old forced update that can still take effect', async () => {
-    // In edition 2 the update would expire.
-    const scene = await Scene.start({ service: shopOf(1, 100, 1) });
-    const { world } = scene;
-    let hasLeft = false;
-    const tab = await world.until(scene.open({ hooks: { after: leaveAtClaim } }));
-    function leaveAtClaim({ texts }: StorageStep): void {
-      if (hasLeft || !texts.some((text) => text.includes('"claim"'))) return;
-      hasLeft = true;
-      tab.goOffline();
-    }
-    const shown = await world.until(answered(scene, tab));
-    await world.until(tab.store.update('ticket'));
-    await world.run(1000);
-    await scene.skip(2 * DAY_MS);
-    tab.loses = ['time'];
-    tab.goOnline();
-    await world.run(10_000);
-    tab.loses = [];
-    await world.until(scene.drained(tab));
-    await world.until(scene.becomes('the real answer', () => shown.at(-1)?.isOptimistic === false));
-    expect(changesOf(shown.map(({ value }) => value?.tickets))).to.deep.equal([undefined, 0, 1]);
-    await scene.close();
-  });
 
   it('rolls a refused update back, and keeps the later updates', () =>
     Scene.play(async (scene) => {

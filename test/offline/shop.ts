@@ -7,11 +7,11 @@ import { defineService } from '../../src/engine/service/define.js';
 
 const ITEM = z.object({ item: z.string() });
 
-export const shopOf = (version: number, most: number, edition: 1 | 2 = 2) =>
+export const shopOf = (version: number, most: number) =>
   defineService({
     name: 'shop',
     version,
-    edition,
+    edition: 3,
     migrations: version > 1 ? { 2: '' } : {},
     tables: {
       items: {
@@ -88,6 +88,7 @@ export const shopOf = (version: number, most: number, edition: 1 | 2 = 2) =>
         about: 'Has a bug',
         anonymous: true,
         ordering: 'causal',
+        logs: 'call',
         args: z.object({}),
         apply() {
           throw new Error('a bug');

@@ -11,7 +11,7 @@ const PLAN: Partial<Plan> = {
   ...{ service: 'kv', workloads: [freshKeys], hasBursts: true, hasWatches: false, sites: null },
   ...{ members: 'founded', replicas: 3, frontends: 2, serves: false, hasPages: false },
   ...{ clients: 4, thinkMs: 20, loadMs: 1000, healsInTwoSteps: false, hasLargeValues: false },
-  ...{ edition: 3, hasTickets: false, hasTransactions: false },
+  ...{ hasBuiltInKv: false, hasTickets: false, hasTransactions: false },
   faults: FAULT_KINDS.filter(({ name }) => name.endsWith(' frames')),
 };
 

@@ -13,7 +13,7 @@ describe('a simulated cluster', () => {
       ...{ service: 'kv', workloads: [freshKeys], hasBursts: true, hasWatches: false, sites: null },
       ...{ members: 'founded', replicas: 3, frontends: 2, serves: false, hasPages: false },
       ...{ clients: 6, thinkMs: 20, loadMs: 1000, healsInTwoSteps: false, hasLargeValues: false },
-      ...{ edition: 3, frontendTurnMs: 20, faultsAtOnce: 2, calmMs: 100 },
+      ...{ hasBuiltInKv: false, frontendTurnMs: 20, faultsAtOnce: 2, calmMs: 100 },
       faults: FAULT_KINDS.filter(({ name }) => /^(failing apply|client moves)$/.test(name)),
     };
     const report = await playSeed(2, await makeComponents(), { trace: false, plan });

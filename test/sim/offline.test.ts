@@ -13,7 +13,8 @@ const PLAN: Partial<Plan> = {
   ...{ service: 'kv', workloads: [freshKeys], hasBursts: false, hasWatches: false, sites: null },
   ...{ members: 'founded', replicas: 2, frontends: 2, serves: false, hasPages: false, minZones: 1 },
   ...{ clients: 1, thinkMs: 100, loadMs: 4000, healsInTwoSteps: false, hasLargeValues: false },
-  ...{ edition: 2, devices: 4, awayDays: 21, hasRestore: true },
+  ...{ hasBuiltInKv: true, hasTickets: false, hasTransactions: false },
+  ...{ devices: 4, awayDays: 21, hasRestore: true },
   faults: FAULT_KINDS.filter(({ name }) => /^(lost frames|slow network)$/.test(name)),
 };
 
@@ -75,7 +76,7 @@ describe('simulated devices', function () {
   it('open with the last stored answer, if a failed read has kept a later answer from the storage', async () => {
     const report = await playSeed(1151, await makeComponents(), {
       trace: false,
-      plan: { edition: 2 },
+      plan: { hasTickets: false, hasTransactions: false },
     });
     expect(report.problems).to.deep.equal([]);
     expect(resultOf(report).features).to.include('offline stores');
@@ -84,7 +85,7 @@ describe('simulated devices', function () {
   it("ignore a frozen tab's answer from before an origin was dropped", async () => {
     const report = await playSeed(723, await makeComponents(), {
       trace: false,
-      plan: { edition: 2 },
+      plan: { hasTickets: false, hasTransactions: false },
     });
     expect(report.problems).to.deep.equal([]);
     expect(resultOf(report).features).to.include('offline stores');

@@ -10,7 +10,14 @@ import { forcedCells, stocks } from '../../lab/sim/workloads/kv-forced.js';
 
 async function expectSound(seed: number, faults: RegExp, own: Partial<Plan>): Promise<void> {
   const plan: Partial<Plan> = {
-    ...{ service: 'kv', edition: 2, hasReaders: true, sites: null },
+    ...{
+      service: 'kv',
+      hasBuiltInKv: true,
+      hasTickets: false,
+      hasTransactions: false,
+      hasReaders: true,
+      sites: null,
+    },
     ...{
       members: 'founded',
       replicas: 3,

@@ -1,54 +1,17 @@
 /** The test of releases passes its first seeds, repeats itself, and finds planted faults. */
 
 import { expect } from 'chai';
-import { Build } from '../../lab/sim/releases/edits.js';
+import type { Build } from '../../lab/sim/releases/edits.js';
 import { playReleases, type ReleasesOptions } from '../../lab/sim/releases/play-releases.js';
 import { tillService } from '../../lab/sim/releases/till-service.js';
 
 describe('the test of releases', () => {
-  for (const edition of [1, 2, 3] as const) {
-    for (let seed = 1; seed <= 10; seed++) {
-      it(`passes seed ${seed} in edition ${edition}`, async () => {
-        const { violations, plan } = await playReleases({
-          seed,
-          edition,
-          forced: seed % 2 === 0,
-        });
-        expect(violations, plan).to.deep.equal([]);
-      });
-    }
-  }
-
-  it('lets a branch sell again that was upgraded during a cut', async () => {
-    expect((await playReleases({ seed: 16, edition: 2, forced: true })).violations).to.deep.equal(
-      [],
-    );
-  });
-
-  it('loses no sale of a branch whose duplicate blocks a unique index', async () => {
-    const { violations, outcomes } = await playReleases({
-      seed: 19,
-      edition: 2,
-      forced: true,
-      releases: [['unique-index'], ['trim']],
-    });
-    expect(violations).to.deep.equal([]);
-    expect(outcomes).to.include('branches replaced after a new constraint');
-  });
-
-  it('accepts the parse of a replica whose build differs from the front end', async () => {
-    expect((await playReleases({ seed: 194, edition: 1, forced: true })).violations).to.deep.equal(
-      [],
-    );
-  });
-
-  it('holds the strict rule through second bodies, renames and new columns', async function () {
-    this.timeout(300_000);
-    for (let seed = 11; seed <= 30; seed++) {
-      const { violations, plan } = await playReleases({ seed, edition: 3, forced: seed % 2 === 0 });
+  for (let seed = 1; seed <= 30; seed++) {
+    it(`passes seed ${seed}`, async () => {
+      const { violations, plan } = await playReleases({ seed, forced: seed % 2 === 0 });
       expect(violations, plan).to.deep.equal([]);
-    }
-  });
+    });
+  }
 
   it('finishes a release whose misfit rows only a late member or branch has stored', async () => {
     const drawn = {
@@ -64,7 +27,6 @@ describe('the test of releases', () => {
     for (const seed of [220, 408] as const) {
       const { violations } = await playReleases({
         seed,
-        edition: 3,
         forced: true,
         releases: drawn[seed],
       });
@@ -73,7 +35,7 @@ describe('the test of releases', () => {
   });
 
   it('splits no replicas if keys are retried while a release changes the ordering', async () => {
-    const { violations, outcomes } = await playReleases({ seed: 2, edition: 3, forced: true });
+    const { violations, outcomes } = await playReleases({ seed: 2, forced: true });
     expect(violations).to.deep.equal([]);
     expect(outcomes).to.include.members([
       'seeds with a call in both logs',
@@ -82,33 +44,27 @@ describe('the test of releases', () => {
   });
 
   it('replaces a front end whose undone version the members have reused', async () => {
-    expect((await playReleases({ seed: 195, edition: 3, forced: true })).violations).to.deep.equal(
-      [],
-    );
+    expect((await playReleases({ seed: 195, forced: true })).violations).to.deep.equal([]);
   });
 
   it('plays a seed alike each time', async () => {
-    const play = () => playReleases({ seed: 1, edition: 2, forced: true, trace: true });
+    const play = () => playReleases({ seed: 1, forced: true, trace: true });
     expect(await play()).to.deep.equal(await play());
   });
 
-  async function kindsFound(options: Partial<ReleasesOptions>): Promise<string[]> {
-    const releases = [['price'], ['price']] as const;
-    const { violations } = await playReleases({ seed: 3, edition: 2, releases, ...options });
+  /** Plays a till whose update `sell` has a planted fault. */
+  async function kindsFound(
+    releases: NonNullable<ReleasesOptions['releases']>,
+    plant: Parameters<typeof tillService>[1],
+  ): Promise<string[]> {
+    const serviceOf = (build: Build) => tillService(build, plant);
+    const { violations } = await playReleases({ seed: 3, releases, serviceOf });
     return [...new Set(violations.map((violation) => violation.replace(/:.*/s, '')))];
   }
 
-  it('excuses a changed price only by reports, and never under the strict rule', async () => {
-    expect(await kindsFound({})).to.deep.equal([]);
-    const unreported = await kindsFound({
-      serviceOf: (...build) => ({ ...tillService(...build), codeDigest: undefined }),
-    });
-    expect(unreported).to.have.members(['SPLIT', 'PAST CHANGED']);
-    expect(await kindsFound({ isStrict: true })).to.include.members([
-      'SPLIT',
-      'PAST CHANGED',
-      'WRONG',
-    ]);
+  it('finds a changed price in a logged call', async () => {
+    const kinds = await kindsFound([['price'], ['price']], (sell) => ({ ...sell, logs: 'call' }));
+    expect(kinds).to.include.members(['SPLIT', 'PAST CHANGED', 'WRONG']);
   });
 
   for (const [runs, kind] of [
@@ -116,15 +72,13 @@ describe('the test of releases', () => {
     [2, 'DOUBLED'],
   ] as const) {
     it(`finds an apply that runs ${runs} times`, async () => {
-      const service = tillService(new Build(), 2);
-      const apply: typeof service.apply = (db, operation, args, context) => {
-        // Additions with one stamp count once.
-        for (let run = 0; run < runs; run++)
-          service.apply(db, operation, args, { ...context, stamp: context.stamp + run });
-      };
-      expect(
-        await kindsFound({ releases: [], serviceOf: () => ({ ...service, apply }) }),
-      ).to.deep.equal([kind]);
+      const kinds = await kindsFound([], (sell) => ({
+        ...sell,
+        apply(...call) {
+          for (let run = 0; run < runs; run++) sell.apply(...call);
+        },
+      }));
+      expect(kinds).to.deep.equal([kind]);
     });
   }
 });

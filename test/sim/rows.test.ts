@@ -9,7 +9,7 @@ import { playSeed } from '../../lab/sim/play.js';
 import { mergedRows } from '../../lab/sim/workloads/boards.js';
 
 const PLAN: Partial<Plan> = {
-  ...{ service: 'boards', edition: 2, workloads: [mergedRows], hasRows: true, devices: 0 },
+  ...{ service: 'boards', hasTickets: false, workloads: [mergedRows], hasRows: true, devices: 0 },
   ...{ members: 'founded', replicas: 3, frontends: 2, serves: false, hasPages: false, sites: null },
   ...{ clients: 1, loadMs: 4000, faults: [isolatedReplica], healsInTwoSteps: false, minZones: 1 },
   ...{ hasBursts: false, hasLargeValues: false, hasWatches: false, hasConsumer: true },
@@ -34,14 +34,13 @@ describe('a simulated device with rows', function () {
     ]);
   });
 
-  for (const edition of [2, 3] as const)
-    it(`shows the same rows in both builds, through a release in edition ${edition}`, async () => {
-      const faults = serviceFaults.filter(({ name }) => name === 'service upgrade');
-      const report = await playSeed(1, await makeComponents(), {
-        trace: false,
-        plan: { ...PLAN, faults, edition },
-      });
-      expect(report.problems).to.deep.equal([]);
-      expect([...report.features]).to.include('rows after a release');
+  it('shows the same rows in both builds, through a release', async () => {
+    const faults = serviceFaults.filter(({ name }) => name === 'service upgrade');
+    const report = await playSeed(1, await makeComponents(), {
+      trace: false,
+      plan: { ...PLAN, faults },
     });
+    expect(report.problems).to.deep.equal([]);
+    expect([...report.features]).to.include('rows after a release');
+  });
 });

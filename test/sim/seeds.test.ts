@@ -6,12 +6,17 @@ import { FAULT_KINDS } from '../../lab/sim/faults.js';
 import { BRANCH_FAULTS } from '../../lab/sim/faults/branches.js';
 import type { FaultKind } from '../../lab/sim/faults/fault.js';
 import { drawPlan, type Plan } from '../../lab/sim/plan.js';
-import { type PlayComponents, type PlayOptions, playSeed } from '../../lab/sim/play.js';
+import {
+  type PlayComponents,
+  type PlayOptions,
+  playSeed,
+  simulatedServiceOf,
+} from '../../lab/sim/play.js';
 import { resultOf, Summary } from '../../lab/sim/summary.js';
 import { WORKLOADS } from '../../lab/sim/workloads/all.js';
 
-/** The seeds that once failed in editions 1 and 2, and what each shows. */
-const EARLIER_REGRESSIONS = new Map([
+/** The seeds that once failed with logged calls, and what each shows. */
+const CALL_REGRESSIONS = new Map([
   [102, 'renews the token of a client that has just moved to another front end'],
   [1496, 'relays entries to a branch that has fetched earlier entries, which are compacted'],
   [1815, 'lets an answer show a refusal that a restore then undoes'],
@@ -37,7 +42,7 @@ const EARLIER_REGRESSIONS = new Map([
 const SEEDS_WITH_ALL_CLIENTS = new Set([822, 1435, 1830]);
 
 const REGRESSIONS = new Map([
-  ...EARLIER_REGRESSIONS,
+  ...CALL_REGRESSIONS,
   [25, 'lets an upgraded member catch up, although its log is full before the migration'],
   [69, 'serves queries after the row check of a logged call and a stop'],
   [291, 'marks the second body of a retry that meets an upgraded branch'],
@@ -56,7 +61,9 @@ function planOf(seed: number): Plan {
   if (SEEDS_WITH_ALL_CLIENTS.has(seed)) return drawPlan(seed);
   // Further devices and clients would change the schedule in which these seeds have failed.
   const plan = { ...drawPlan(seed), hasShops: false, hasFolders: false };
-  return EARLIER_REGRESSIONS.has(seed) && plan.edition > 2 ? { ...plan, edition: 2 } : plan;
+  return CALL_REGRESSIONS.has(seed)
+    ? { ...plan, hasBuiltInKv: true, hasTickets: false, hasTransactions: false }
+    : plan;
 }
 
 const drawn = Array.from({ length: 1000 }, (_, index) => drawPlan(index + 1));
@@ -120,18 +127,19 @@ describe('the simulator', function () {
 
   it('reports the share of seeds that ran each feature', () => {
     const hosts = ['serve', 'pages', 'restart from pages', 'slow code', 'service upgrade'];
-    expect(summary.features).to.include.keys(...hosts, 'backlog');
+    expect(summary.features).to.include.keys(...hosts, 'backlog', 'built-in kv');
     expect(new Summary().text()).to.include('features: none');
     expect(summary.text()).to.include(
       `sites ${Math.round((100 * (summary.features['sites'] ?? 0)) / SEEDS)}%`,
     );
   });
 
-  it('plays the edition of each plan', () => {
-    for (const edition of [1, 2, 3]) {
-      const { length } = plans.filter((plan) => plan.edition === edition);
-      expect(summary.features).to.include({ [`edition ${edition}`]: length });
-    }
+  it("records the main workload's causal writes in a third of the seeds", () => {
+    const recorded = drawn.filter((plan) => {
+      const { recording } = simulatedServiceOf(plan, components).service;
+      return ['set', 'edit'].some((operation) => recording?.covers(operation));
+    });
+    expect(recorded.length).to.be.at.least(drawn.length / 3);
   });
 
   it('compared states under load', () => {

@@ -11,7 +11,7 @@ const PLAN: Partial<Plan> = {
   ...{
     service: 'kv',
     workloads: [hotKeys],
-    edition: 3,
+    hasBuiltInKv: false,
     hasTransactions: true,
     hasShops: true,
     olderHosts: [],

@@ -9,7 +9,7 @@ import { FAULT_KINDS } from '../../lab/sim/faults.js';
 import { serviceFaults } from '../../lab/sim/faults/service-code.js';
 import type { MarkedService } from '../../lab/sim/clients/marks.js';
 import type { Plan } from '../../lab/sim/plan.js';
-import { playSeed, simulatedServiceOf } from '../../lab/sim/play.js';
+import { playSeed } from '../../lab/sim/play.js';
 import { mergedRows, paidRows } from '../../lab/sim/workloads/boards.js';
 import { hotKeys } from '../../lab/sim/workloads/kv.js';
 
@@ -18,7 +18,13 @@ const BUSY: Partial<Plan> = {
   ...{ members: 'founded', replicas: 3, frontends: 2, serves: false, hasPages: false },
   ...{ clients: 20, thinkMs: 20, loadMs: 1500, network: { minDelayMs: 1, maxDelayMs: 30 } },
   ...{ faults: [isolatedReplica], healsInTwoSteps: false, hasLargeValues: false, minZones: 1 },
-  ...{ frontendTurnMs: 0, hasBursts: false, edition: 3, hasTickets: false, hasTransactions: false },
+  ...{
+    frontendTurnMs: 0,
+    hasBursts: false,
+    hasBuiltInKv: false,
+    hasTickets: false,
+    hasTransactions: false,
+  },
   hasFolders: false,
 };
 
@@ -83,9 +89,9 @@ describe('a simulated cluster', function () {
   it('removes rows by prefix as the model does, against late writes and during an upgrade', async () => {
     const events = new Set<string>();
     const components = await makeComponents();
-    const boards = simulatedServiceOf({ service: 'boards', edition: 3 }, components);
+    const { boards } = components.services;
     const service = withRemovalEvents(boards.service, events);
-    const laterEditions = { 3: { boards: { ...boards, service } } };
+    const services = { ...components.services, boards: { ...boards, service } };
     const plan: Partial<Plan> = {
       ...BUSY,
       ...{ service: 'boards', workloads: [mergedRows], hasWatches: false, sites: null },
@@ -96,7 +102,7 @@ describe('a simulated cluster', function () {
     for (let seed = 1; seed <= 3 || (seed <= 6 && events.size < 4); seed++) {
       const { problems } = await playSeed(
         seed,
-        { ...components, laterEditions },
+        { ...components, services },
         { trace: false, plan },
       );
       expect(problems, `seed ${seed}`).to.deep.equal([]);

@@ -120,9 +120,7 @@ export async function runChanging(
     await quiet.readAtFirst();
     before = recorder.operations.length;
     const load = players.map((player) => player.play());
-    const consumer = hasConsumer
-      ? new ChaosConsumer(cluster.entrance, random.child('feed'), CHAOS_SERVICES[service].edition)
-      : null;
+    const consumer = hasConsumer ? new ChaosConsumer(cluster.entrance, random.child('feed')) : null;
     if (consumer !== null) load.push(consumer.follow(() => isOver));
     await scenario.play({
       ...{ cluster, random: random.child('scenario'), minutes, settled, losses },

@@ -31,10 +31,10 @@ export class FeedAudit {
       return { client: host.client, crash: () => host.vanish() };
     };
     const pause = (ms: number): Promise<void> => world.pause(ms);
-    const { edition, version } = world.service;
-    const hasMetRelease = (): boolean => edition >= 3 && world.service.version > version;
+    const { name, version, recording } = world.service;
+    const hasMetRelease = (): boolean => world.service.version > version;
     this.#consumer = new FeedConsumer({
-      edition,
+      isRecordedKv: name === 'kv' && recording?.covers('set') === true,
       hasMetRelease,
       random,
       pause,

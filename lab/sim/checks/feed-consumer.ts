@@ -3,7 +3,6 @@
 import { HearsayError } from '../../../src/base/errors.js';
 import type { Random } from '../../../src/base/random.js';
 import type { Client } from '../../../src/client/api.js';
-import type { Edition } from '../../../src/platform/ports/database.js';
 import type { Change } from '../../../src/wire/history/change.js';
 import { identityOf } from '../../check/meaning.js';
 import { keyAtEarlierBuild, keysWrittenBy } from './written-keys.js';
@@ -14,7 +13,8 @@ export interface ConsumerProcess {
 }
 
 export interface FeedConsumerInit {
-  readonly edition: Edition;
+  /** The built-in kv has SQL tables, for which the feed lists no keys. @default false */
+  readonly isRecordedKv?: boolean;
   /** Whether two builds may have recorded one call (rule N3). The feed must then mark the second body. @default never */
   readonly hasMetRelease?: () => boolean;
   readonly random: Random;
@@ -101,9 +101,12 @@ export class FeedConsumer {
   }
 }
 
-function hasOwnKeys(change: Change, { edition, hasMetRelease }: FeedConsumerInit): boolean {
+function hasOwnKeys(
+  change: Change,
+  { isRecordedKv = false, hasMetRelease }: FeedConsumerInit,
+): boolean {
   const { error, keys } = change;
-  const written = error === undefined ? keysWrittenBy(change, edition) : [];
+  const written = error === undefined ? keysWrittenBy(change, isRecordedKv) : [];
   const sorted = (texts: Iterable<string>): string => [...texts].sort().join();
   const isListed = (all: unknown[]): boolean =>
     sorted(keys.map(identityOf)) === sorted(new Set(all.map(identityOf)));

@@ -1,6 +1,5 @@
 /** Derives from an update's arguments which rows of merged tables it writes. The change feed must list those keys. */
 
-import type { Edition } from '../../../src/platform/ports/database.js';
 import type { Change, WrittenKey } from '../../../src/wire/history/change.js';
 import { keysOfWrites, type TableWrite } from '../../check/boards-model.js';
 import { keysInMarks } from '../clients/marks.js';
@@ -8,20 +7,16 @@ import { keysInFolders } from '../references/folders-service.js';
 import { keysInRooms } from '../rows/rooms-service.js';
 import { keysInShops } from '../rows/shops-service.js';
 import { keysInOffice } from '../transactions/office-service.js';
-import { keysInKv } from '../workloads/editions.js';
+import { keysInKv } from '../workloads/recorded-kv.js';
 
-export function keysWrittenBy(change: Change, edition: Edition): unknown[] {
+export function keysWrittenBy(change: Change, isRecordedKv: boolean): unknown[] {
   const { operation, args } = change;
   const { board, tag, key, ticket, writes = [] } = args;
-  const ofAllEditions = [
+  return [
     ...keysOfWrites(Number(board), writes as TableWrite[]),
     ...keysInRooms(operation, args),
-  ];
-  if (edition < 3) return ofAllEditions;
-  return [
-    ...ofAllEditions,
     ...keysInFolders(change),
-    ...keysInKv(operation, String(key)),
+    ...(isRecordedKv ? keysInKv(operation, String(key)) : []),
     ...keysInMarks(operation, String(key)),
     ...keysInOffice(change),
     ...keysInShops(change),

@@ -1,11 +1,11 @@
 /**
  * Adds marks to a service: operations that take as long as their arguments say, and a next version. That version
- * counts in tens, so a missing or repeated migration shows. In edition 3, the causal marks are a merged table.
+ * counts forced marks in tens, so a missing or repeated migration shows. The causal marks are a merged table.
  */
 
 import { z } from 'zod';
 import { HearsayError } from '../../../src/base/errors.js';
-import type { Database, Edition } from '../../../src/platform/ports/database.js';
+import type { Database } from '../../../src/platform/ports/database.js';
 import { type Refusal, refuse } from '../../../src/base/refusal.js';
 import { defineUpdate, type Ordering } from '../../../src/engine/contract/contract.js';
 import { defineService, inputOfService, type Service } from '../../../src/engine/service/define.js';
@@ -33,28 +33,13 @@ export type MarksAnswer = { marks: Record<string, number>; padding: string };
 
 const ORDERINGS = ['causal', 'forced'] as const;
 
-/** What one mark adds to each table. */
-type Units = Readonly<Record<Ordering, number>>;
-
-/** The tables that the next version converts to tens. A merged table cannot be converted. */
-const convertedIn = (edition: Edition): readonly Ordering[] =>
-  edition < 3 ? ORDERINGS : ['forced'];
-
-function unitsOf(edition: Edition, isNext: boolean): Units {
-  const unitOf = (ordering: Ordering): number =>
-    isNext && convertedIn(edition).includes(ordering) ? 10 : 1;
-  return { causal: unitOf('causal'), forced: unitOf('forced') };
-}
-
-const unitsAt = ({ edition, next }: MarkedService): Units => unitsOf(edition, next === undefined);
-
 const MERGED = { key: { key: z.string() }, counters: ['n'], indexes: [['n']] } as const;
 const NEXT_MERGED = { ...MERGED, columns: { note: z.string().default('') } };
 type MergedMarks = MergedDatabase<{ causal_marks: typeof NEXT_MERGED }>;
 
 const CAUSAL_MARKS = ['mark', 'checkedMark', 'guardedMark', 'lookedUpMark', 'newMark'];
 
-/** Returns the keys that the change feed must list for a mark of edition 3. */
+/** Returns the keys that the change feed must list for a mark. */
 export const keysInMarks = (operation: string, key: string): WrittenKey[] =>
   CAUSAL_MARKS.includes(operation) ? [{ table: 'causal_marks', key: { key } }] : [];
 
@@ -63,12 +48,12 @@ function work(_: Database, { ms, at }: Mark): undefined {
 }
 
 /** The log converts the forced marks under any build (rule N7). So their unit follows from the column that the same migration adds. */
-function marksIn(db: Database, prefix: string, units: Units): MarksAnswer['marks'] {
+function marksIn(db: Database, prefix: string): MarksAnswer['marks'] {
   const forcedUnit = 'note' in (db.get('SELECT * FROM forced_marks LIMIT 1') ?? {}) ? 10 : 1;
   const rows = db.all<{ key: string; n: number; unit: number }>(
-    `SELECT * FROM (SELECT key, n, ? AS unit FROM causal_marks UNION ALL SELECT key, n, ? FROM forced_marks)
+    `SELECT * FROM (SELECT key, n, 1 AS unit FROM causal_marks UNION ALL SELECT key, n, ? FROM forced_marks)
      WHERE key GLOB ? ORDER BY key`,
-    [units.causal, forcedUnit, `${prefix}*`],
+    [forcedUnit, `${prefix}*`],
   );
   return Object.fromEntries(rows.map(({ key, n, unit }) => [key, n / unit]));
 }
@@ -87,29 +72,20 @@ export const withMarks = (plain: Service, changed = plain): MarkedService => ({
 function versionOf(plain: Service, isNext: boolean): Service {
   const base = inputOfService(plain);
   const version = base.version + Number(isNext);
-  const isRecorded = plain.edition >= 3;
   const column = 'note TEXT';
-  const schemaOf = (ordering: Ordering): string =>
-    `${base.schema?.[ordering] ?? ''};
-     CREATE TABLE ${ordering}_marks (key TEXT PRIMARY KEY, n INTEGER${isNext ? `, ${column}` : ''}) WITHOUT ROWID`;
-  const migration = [
-    ...(isRecorded ? ['forced'] : ORDERINGS).map(
-      (each) => `ALTER TABLE ${each}_marks ADD COLUMN ${column}`,
-    ),
-    ...convertedIn(plain.edition).map((each) => `UPDATE ${each}_marks SET n = 10 * n`),
-  ];
+  const migration = `ALTER TABLE forced_marks ADD COLUMN ${column};UPDATE forced_marks SET n = 10 * n`;
   const visible = ORDERINGS.map((each) => `SELECT * FROM ${each}_marks ORDER BY key`);
-  const units = unitsOf(plain.edition, isNext);
+  const forcedUnit = isNext ? 10 : 1;
   const count = (db: Database, ordering: Ordering, key: string): null => {
-    if (isRecorded && ordering === 'causal') {
+    if (ordering === 'causal') {
       const merged = db as MergedMarks;
       merged.ensure('causal_marks', { key });
-      merged.add('causal_marks', { key }, { n: units.causal });
+      merged.add('causal_marks', { key }, { n: 1 });
       return null;
     }
     db.run(
-      `INSERT INTO ${ordering}_marks (key, n) VALUES (?, ?) ON CONFLICT DO UPDATE SET n = n + excluded.n`,
-      [key, units[ordering]],
+      'INSERT INTO forced_marks (key, n) VALUES (?, ?) ON CONFLICT DO UPDATE SET n = n + excluded.n',
+      [key, forcedUnit],
     );
     return null;
   };
@@ -126,21 +102,19 @@ function versionOf(plain: Service, isNext: boolean): Service {
     apply(db: Database, { key }: Mark) {
       count(db, 'causal', key);
       // The earlier version keeps this write as a spare value (rule N14).
-      if (isRecorded) (db as MergedMarks).patch('causal_marks', { key }, { note: 'new' });
+      (db as MergedMarks).patch('causal_marks', { key }, { note: 'new' });
     },
   };
   const guarded = { about: 'Counts a key, unless another key is marked', args: guardedArgs };
   const service = defineService({
     ...{ ...base, version },
-    ...(isRecorded && { tables: { ...base.tables, causal_marks: isNext ? NEXT_MERGED : MERGED } }),
+    tables: { ...base.tables, causal_marks: isNext ? NEXT_MERGED : MERGED },
     schema: {
       ...base.schema,
-      ...(!isRecorded && {
-        causal: `${schemaOf('causal')}; CREATE INDEX marks_by_count ON causal_marks (n)`,
-      }),
-      forced: schemaOf('forced'),
+      forced: `${base.schema?.forced ?? ''};
+     CREATE TABLE forced_marks (key TEXT PRIMARY KEY, n INTEGER${isNext ? `, ${column}` : ''}) WITHOUT ROWID`,
     },
-    migrations: { ...base.migrations, ...(isNext ? { [version]: migration.join(';') } : {}) },
+    migrations: { ...base.migrations, ...(isNext ? { [version]: migration } : {}) },
     ...(base.visibleState && { visibleState: [...base.visibleState, ...visible] }),
     queries: {
       ...base.queries,
@@ -153,14 +127,14 @@ function versionOf(plain: Service, isNext: boolean): Service {
           db.all(
             `SELECT key, forced.n / ? AS forced FROM causal_marks AS causal LEFT JOIN forced_marks AS forced USING (key)
              WHERE ${times % 2 === 0 ? 'causal.n = ?2' : 'causal.n BETWEEN ?2 AND ?2'} ORDER BY key`,
-            [units.forced, times * units.causal],
+            [forcedUnit, times],
           ),
       },
       marks: {
         about: 'Counts the marks with a prefix',
         args: z.object({ prefix: z.string(), padding: z.int() }),
         run(db, { prefix, padding }): MarksAnswer {
-          const marks = marksIn(db, prefix, units);
+          const marks = marksIn(db, prefix);
           // The text changes with the marks. Otherwise differences would keep a device's log too short for a summary.
           return { marks, padding: String(Object.keys(marks).length % 10).repeat(padding) };
         },
@@ -172,7 +146,7 @@ function versionOf(plain: Service, isNext: boolean): Service {
       checkedMark: {
         ...mark('causal', false),
         check: work,
-        ...(isRecorded && { logs: 'call' as const }),
+        logs: 'call',
       },
       guardedMark: defineUpdate({
         ...guarded,
@@ -207,13 +181,13 @@ function versionOf(plain: Service, isNext: boolean): Service {
 /** Returns the marks at the first replica. The final comparison of hashes covers the other replicas. */
 export function marksAt({ replicas: [first] }: World, prefix: string): MarksAnswer['marks'] {
   if (first?.database == null) return {};
-  return marksIn(first.database, prefix, unitsAt(first.service));
+  return marksIn(first.database, prefix);
 }
 
 /** At rest, a mark counts once wherever it exists. A mark that certainly failed exists nowhere. */
 export function markProblems({ sites }: World, key: string, hasFailed: boolean): string[] {
-  return sites.flatMap(({ name, database, service }) => {
-    const count = database === null ? undefined : marksIn(database, key, unitsAt(service))[key];
+  return sites.flatMap(({ name, database }) => {
+    const count = database === null ? undefined : marksIn(database, key)[key];
     if (count === undefined || (count === 1 && !hasFailed)) return [];
     return [`${name} counts ${count} for the mark ${key}, not ${hasFailed ? 0 : 1}`];
   });

@@ -36,7 +36,7 @@ function runTrap(db: Database, operation: string, args: Arguments): null {
   throw new Error('the trap is armed');
 }
 
-/** In edition 3, a causal trap logs its call and needs no row. A forced trap fails in its trial. */
+/** A causal trap logs its call and needs no row. A forced trap fails in its trial. */
 const recordingWithTraps = (recording: Recording): Recording => ({
   ...recording,
   missingForCall: (db, operation, ...rest) =>

@@ -2,7 +2,6 @@
 
 import type { HearsayError } from '../../../src/base/errors.js';
 import { LIMITS } from '../../../src/base/limits.js';
-import type { Edition } from '../../../src/platform/ports/database.js';
 import { drawMs } from '../../faults/scene.js';
 import { type Mark, type MarkedService, markProblems } from '../clients/marks.js';
 import type { SimulatedScene } from '../scene.js';
@@ -25,20 +24,14 @@ async function send(
 }
 
 /** The code stays within its limit, exceeds it on one machine, or never ends. */
-const slowCode = (
-  name: string,
-  operations: readonly string[],
-  limitMsIn: (edition: Edition) => number,
-): FaultKind => ({
+const slowCode = (name: string, operations: readonly string[], limitMs: number): FaultKind => ({
   name,
   inOneSeedOf: 8,
   replicasAtLeast: 1,
   async strike(scene) {
     const { world, random } = scene;
     const operation = random.pick(operations);
-    const { edition } = world.service;
-    const limitMs = limitMsIn(edition);
-    const hosts = edition < 3 ? world.sites : [...world.sites, ...world.frontends];
+    const hosts = [...world.sites, ...world.frontends];
     const { name: at } = random.pick(hosts);
     const cost = random.pick<Omit<Mark, 'key'>>([
       { ms: drawMs(random, LIMITS.slowMs, limitMs / 4) },
@@ -72,17 +65,9 @@ const serviceUpgrade: FaultKind = {
     if (next === undefined) return false;
     world.service = next;
     const left = [...world.sites, ...world.frontends];
-    const founders = new Map(world.replicas.map((host) => [host, host.memberId]));
     while (left.length > 0) {
       await send(scene, random.pick(['mark', 'forcedMark']), { ms: 0 });
-      const operation = random.pick(NEW_UPDATES);
-      const isDone = (await send(scene, operation, { ms: 0 })) === null;
-      // Any build can execute a decision, and keep a new column's values (rules N6, N14).
-      const needsUpgrade = next.edition < 3;
-      for (const [{ name, service }, id] of founders) {
-        if (isDone && needsUpgrade && service !== next && id !== null && world.isMember(id))
-          throw new Error(`a new update succeeded while the member ${name} could not execute it`);
-      }
+      await send(scene, random.pick(NEW_UPDATES), { ms: 0 });
       const host = random.pick(left);
       left.splice(left.indexOf(host), 1);
       scene.note(`${host.name} is upgraded`);
@@ -101,9 +86,7 @@ const serviceUpgrade: FaultKind = {
 };
 
 export const serviceFaults: readonly FaultKind[] = [
-  slowCode('overrunning apply', ['mark', 'forcedMark'], (edition) =>
-    edition < 3 ? LIMITS.applyMs : LIMITS.recordingMs,
-  ),
-  slowCode('slow query or check', ['work', 'checkedMark'], () => LIMITS.queryMs),
+  slowCode('overrunning apply', ['mark', 'forcedMark'], LIMITS.recordingMs),
+  slowCode('slow query or check', ['work', 'checkedMark'], LIMITS.queryMs),
   serviceUpgrade,
 ];

@@ -1,4 +1,4 @@
-/** Adds a tree of folders to a service of edition 3, with each kind of reference, and a changed default (rules N19, N20). */
+/** Adds a tree of folders to a service, with each kind of reference, and a changed default (rules N19, N20). */
 
 import { z } from 'zod';
 import type { MergedDatabase } from '../../../src/engine/merged/definition.js';

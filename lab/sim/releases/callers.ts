@@ -12,8 +12,6 @@ import { USUAL_SIZE } from './till-service.js';
 const FORCED = ['book', 'reserve'] as const;
 /** The prepared calls that are sent once more at the end. */
 const LAST_RETRIES = 6;
-/** Before edition 3, an upgraded branch refuses a new argument until it has dialled again, and has heard of the members' upgrade (rules I). */
-const SALE_ATTEMPTS = 15;
 
 interface Till {
   readonly host: ClientHost;
@@ -30,7 +28,6 @@ export class Callers {
   readonly #clerks: Clerks;
   readonly #random: Random;
   readonly #hasForced: boolean;
-  readonly #isEdition3: boolean;
   readonly #members: readonly string[];
   /** With few seats, a unique index meets duplicates. */
   readonly #seats: number;
@@ -38,18 +35,11 @@ export class Callers {
   readonly #prepared: { readonly call: Call; readonly update: PreparedUpdate }[] = [];
   readonly #work: Promise<unknown>[] = [];
 
-  constructor(
-    world: World,
-    ledger: Ledger,
-    clerks: Clerks,
-    hasForced: boolean,
-    isEdition3: boolean,
-  ) {
+  constructor(world: World, ledger: Ledger, clerks: Clerks, hasForced: boolean) {
     this.#world = world;
     this.#ledger = ledger;
     this.#clerks = clerks;
     this.#hasForced = hasForced;
-    this.#isEdition3 = isEdition3;
     this.#random = world.random.child('callers');
     this.#seats = this.#random.pick([10, 60, 1000]);
     this.#members = world.replicas.map(({ name }) => name);
@@ -106,19 +96,11 @@ export class Callers {
   }
 
   /** Describes the failure if this site does not answer a call. */
-  async expectCallAt(
-    site: string,
-    operation: Call['operation'] = 'sell',
-    attempts = this.#isEdition3 ? 1 : SALE_ATTEMPTS,
-  ): Promise<string[]> {
+  async expectCallAt(site: string, operation: Call['operation'] = 'sell'): Promise<string[]> {
     const { call, args } = this.#newCall(operation, USUAL_SIZE, false);
     const { host, sites } = this.#newTill([site], 15_000);
     const error = await this.#ledger.attempt(call, sites, host.client.update(operation, args));
     host.vanish();
-    if (error?.code === 'VERSION' && attempts > 1) {
-      await this.#world.pause(1000);
-      return this.expectCallAt(site, operation, attempts - 1);
-    }
     return error === null || isRefusalOfSeat(error)
       ? []
       : [`STOPPED: ${site} does not ${operation}: ${error.message}`];
@@ -183,7 +165,7 @@ export class Callers {
     const random = this.#random;
     const mayBook = this.#hasForced && sites.every((site) => this.#members.includes(site));
     const isForced = mayBook && random.chance(1, 3);
-    const operation = !isForced ? 'sell' : this.#isEdition3 ? random.pick(FORCED) : 'book';
+    const operation = isForced ? random.pick(FORCED) : 'sell';
     return this.#newCall(operation, USUAL_SIZE + random.pick([0, 0, 0, 0, 0, 1, 1, 2]), isPatient);
   }
 

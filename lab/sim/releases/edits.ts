@@ -5,22 +5,19 @@ import type { Random } from '../../../src/base/random.js';
 interface Edit {
   /** Returns the SQL for the table of sales under its present name. An edit with a migration raises the version. */
   readonly migration?: (sales: string) => string;
-  /** Equal arguments write other values afterwards, so replicas that run `apply` themselves may diverge. */
-  readonly changesEffects?: true;
   readonly isForced?: true;
   readonly repeats?: true;
-  /** Adds a name, and fills it. An earlier build of edition 3 keeps those values as spare values. */
+  /** Adds a name, and fills it. An earlier build keeps those values as spare values. */
   readonly addsValues?: true;
-  readonly needsEdition3?: true;
   /** Joins a release by a draw of its own, so that a seed keeps its other edits. */
   readonly isExtra?: true;
 }
 
 export const UNIQUE_SEATS = 'CREATE UNIQUE INDEX seats ON bookings (seat)';
 
-const ADDITION = { migration: () => '', addsValues: true, needsEdition3: true } as const;
+const ADDITION = { migration: () => '', addsValues: true } as const;
 
-const EXTRA = { needsEdition3: true, isExtra: true } as const;
+const EXTRA = { isExtra: true } as const;
 
 const TABLE = {
   trim: {},
@@ -31,22 +28,22 @@ const TABLE = {
   'looser-bound': {},
   'tighter-bound': { migration: () => '' },
   'optional-field': {},
-  'default-field': { migration: () => '', changesEffects: true },
-  price: { changesEffects: true, repeats: true },
+  'default-field': { migration: () => '' },
+  price: { repeats: true },
   'new-column': { migration: () => '' },
-  'filled-column': { migration: () => '', changesEffects: true, addsValues: true },
+  'filled-column': { migration: () => '', addsValues: true },
   'rename-column': { migration: (sales) => `ALTER TABLE ${sales} RENAME COLUMN item TO article` },
   'rename-counter': { migration: () => 'ALTER TABLE tallies RENAME COLUMN cents TO amount' },
   'rename-table': { migration: () => 'ALTER TABLE sales RENAME TO receipts' },
   'drop-column': { migration: (sales) => `ALTER TABLE ${sales} DROP COLUMN till` },
   'drop-table': { migration: () => 'DROP TABLE drafts' },
-  'forced-price': { isForced: true, changesEffects: true, repeats: true },
+  'forced-price': { isForced: true, repeats: true },
   'forced-column': {
     isForced: true,
     migration: () =>
       'ALTER TABLE bookings ADD COLUMN block INTEGER; UPDATE bookings SET block = seat / 10',
   },
-  'unique-index': { isForced: true, changesEffects: true, migration: () => UNIQUE_SEATS },
+  'unique-index': { isForced: true, migration: () => UNIQUE_SEATS },
   'new-table': ADDITION,
   'new-counter': ADDITION,
   'forced-table': { ...ADDITION, isForced: true },
@@ -88,10 +85,6 @@ export class Build {
     return this.edits.includes(edit);
   }
 
-  get changesEffects(): boolean {
-    return this.edits.some((edit) => EDITS[edit].changesEffects);
-  }
-
   get names(): Record<'sales' | 'item' | 'cents', string> {
     return {
       sales: this.has('rename-table') ? 'receipts' : 'sales',
@@ -115,14 +108,10 @@ export class Build {
   }
 }
 
-/** Draws two or three releases, each with up to three edits and some extra ones. In edition 3, at least half of the releases only add. */
-export function drawReleases(
-  random: Random,
-  hasForced: boolean,
-  isEdition3: boolean,
-): EditName[][] {
+/** Draws two or three releases, each with up to three edits and some extra ones. At least half of the releases only add. */
+export function drawReleases(random: Random, hasForced: boolean): EditName[][] {
   const allowed = (Object.keys(EDITS) as EditName[]).filter(
-    (edit) => (hasForced || !EDITS[edit].isForced) && (isEdition3 || !EDITS[edit].needsEdition3),
+    (edit) => hasForced || !EDITS[edit].isForced,
   );
   let open = allowed.filter((edit) => !EDITS[edit].isExtra);
   const draw = (among: (edit: EditName) => boolean): EditName => {
@@ -133,7 +122,7 @@ export function drawReleases(
     return edit;
   };
   const releases = Array.from({ length: random.pick([2, 2, 2, 3]) }, () => {
-    const onlyAdds = isEdition3 && random.chance(1, 2);
+    const onlyAdds = random.chance(1, 2);
     return Array.from({ length: 1 + random.below(3) }, (_, at) =>
       draw(onlyAdds ? (at === 0 ? addsValues : isAdditive) : () => true),
     );

@@ -33,7 +33,6 @@ export class Ledger {
   readonly calls: Call[] = [];
   /** The states that the sites had before their stops. */
   past: { readonly site: string; readonly effects: ReadonlyMap<string, Effect> }[] = [];
-  readonly allBuilds = new Set<Build>();
   /** The build of each site's latest start. */
   readonly #builds = new Map<string, Build>();
   readonly #open = new Set<{ readonly call: Call; readonly sites: readonly string[] }>();
@@ -42,7 +41,6 @@ export class Ledger {
 
   constructor(first: Build) {
     this.#first = first;
-    this.allBuilds.add(first);
   }
 
   /** Adds a call that has no attempt yet. */
@@ -69,7 +67,6 @@ export class Ledger {
 
   onStart(site: string, build: Build): void {
     this.#builds.set(site, build);
-    this.allBuilds.add(build);
     for (const { call, sites } of this.#open) if (sites.includes(site)) call.builds.add(build);
   }
 

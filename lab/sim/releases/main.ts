@@ -1,7 +1,6 @@
 /** `npm run sim:releases`: plays a range of seeds of the test of releases, and prints the failures and the counts. */
 
 import { HearsayError, thrownText } from '../../../src/base/errors.js';
-import type { Service } from '../../../src/engine/service/define.js';
 import { helpText } from '../../../src/platform/flags/help.js';
 import { flag, readValues, toggle, type Values } from '../../../src/platform/flags/options.js';
 import { splitWords } from '../../../src/platform/flags/split.js';
@@ -9,7 +8,6 @@ import { seed, wholeNumber } from '../../../src/platform/flags/values.js';
 import { playReleases } from './play-releases.js';
 
 const FLAGS = {
-  edition: flag('--edition N', 'the edition of the service', wholeNumber(1, 3)).default(2),
   first: flag('--seed N', 'the first seed', seed).default(1),
   seeds: flag('--seeds N', 'the number of seeds', wholeNumber(1, 1_000_000)).default(1),
   forced: toggle('--forced', 'add forced updates, with their constraints and migrations'),
@@ -23,12 +21,11 @@ const HELP = helpText('npm run sim:releases --', FLAGS, [
 
 const say = (line: string): void => void process.stdout.write(`${line}\n`);
 
-async function run({ first, seeds, forced, trace, ...flags }: Values<typeof FLAGS>): Promise<void> {
-  const edition = flags.edition as Service['edition'];
+async function run({ first, seeds, forced, trace }: Values<typeof FLAGS>): Promise<void> {
   const counts = new Map<string, number>();
   let failed = 0;
   for (let seed = first; seed < first + seeds; seed++) {
-    const report = await playReleases({ seed, edition, forced, trace });
+    const report = await playReleases({ seed, forced, trace });
     const { plan, violations, refusals } = report;
     for (const outcome of report.outcomes) counts.set(outcome, (counts.get(outcome) ?? 0) + 1);
     if (trace)

@@ -10,7 +10,6 @@ import { MemoryDisk } from '../../../src/platform/journal/memory-journal.js';
 import { WORLD_COMPONENTS } from '../components.js';
 import { openPages } from '../hosts/disk-pages.js';
 import { converge } from '../checks/liveness.js';
-import type { ReplicaHost } from '../hosts/replica-host.js';
 import { World } from '../world.js';
 import { Callers } from './callers.js';
 import { Clerks } from './clerks.js';
@@ -23,11 +22,8 @@ import { Verdict } from './verdict.js';
 
 export interface ReleasesOptions {
   readonly seed: number;
-  readonly edition: Service['edition'];
   /** Adds forced updates, with their constraints and migrations. */
   readonly forced?: boolean;
-  /** Whether no report excuses a deviation. @default from edition 3 on */
-  readonly isStrict?: boolean;
   /** Replaces the drawn edits. */
   readonly releases?: readonly (readonly EditName[])[];
   /** Lets a test plant a fault. */
@@ -39,12 +35,9 @@ export interface ReleasesReport extends Pick<World, 'events' | 'said'> {
   readonly plan: string;
   readonly violations: readonly string[];
   readonly refusals: readonly string[];
-  /** One entry for each call, rollout and kind of excuse. */
+  /** One entry for each call, rollout and situation. */
   readonly outcomes: readonly string[];
 }
-
-/** Replicas compare their states within this time after a start (rule A17). */
-const COMPARISON_MS = 8000;
 
 export const playReleases = (options: ReleasesOptions): Promise<ReleasesReport> =>
   new Play(options).run();
@@ -62,19 +55,17 @@ class Play {
   readonly #ledger = new Ledger(this.#newest);
 
   constructor(options: ReleasesOptions) {
-    const { seed, trace = false } = options;
+    const { seed, trace = false, forced = false } = options;
     this.#options = options;
     this.#random = new SeededRandom(seed);
-    const { edition, forced = false } = options;
-    this.#releases =
-      options.releases ?? drawReleases(this.#random.child('edits'), forced, edition > 2);
+    this.#releases = options.releases ?? drawReleases(this.#random.child('edits'), forced);
     const frontends = this.#releases.flat().includes('ordering') ? 1 : 0;
     const usesPages = this.#random.chance(1, 6);
     this.#world = new World(
       {
         ...{ seed, trace, branches: 1, frontends, serves: true },
         service: this.#serviceOf(this.#newest),
-        replicas: this.#random.pick(options.edition > 2 ? [1, 2, 3, 3, 3] : [1, 2, 2, 3, 3]),
+        replicas: this.#random.pick([1, 2, 3, 3, 3]),
         snapshotEvery: this.#random.pick([10, 1000]),
         ...(usesPages && { usesPages: () => true }),
       },
@@ -84,13 +75,13 @@ class Play {
 
   async run(): Promise<ReleasesReport> {
     const world = this.#world;
-    const [{ edition, forced = false }, releases] = [this.#options, this.#releases];
+    const [{ forced = false }, releases] = [this.#options, this.#releases];
     // Loading SQLite takes real time, for which virtual time does not wait.
-    (await openSqlDatabase({ edition })).close();
-    (await openPages(new MemoryDisk(), edition)).close();
+    (await openSqlDatabase({ edition: 3 })).close();
+    (await openPages(new MemoryDisk(), 3)).close();
     await world.start();
     const clerks = new Clerks(world, this.#ledger, releases.flat());
-    const callers = new Callers(world, this.#ledger, clerks, forced, edition > 2);
+    const callers = new Callers(world, this.#ledger, clerks, forced);
     const rollout = new Rollout(world, this.#ledger, callers, (build) => this.#serviceOf(build));
     try {
       await world.until(this.#release(releases, rollout, callers));
@@ -113,13 +104,9 @@ class Play {
     };
   }
 
-  get #isStrict(): boolean {
-    return this.#options.isStrict ?? this.#options.edition > 2;
-  }
-
   #serviceOf(build: Build): Service {
-    const { edition, serviceOf = tillService } = this.#options;
-    const service = this.#services.get(build) ?? serviceOf(build, edition);
+    const { serviceOf = tillService } = this.#options;
+    const service = this.#services.get(build) ?? serviceOf(build);
     this.#services.set(build, service);
     return service;
   }
@@ -130,12 +117,7 @@ class Play {
     callers: Callers,
   ): Promise<void> {
     const [world, ledger] = [this.#world, this.#ledger];
-    const { replicas, branches } = world;
-    const isEdition3 = this.#options.edition > 2;
-    const team = new Team(
-      { world, ledger, callers, rollout, isEdition3, random: this.#random },
-      this.#newest,
-    );
+    const team = new Team({ world, ledger, callers, rollout, random: this.#random }, this.#newest);
     try {
       await team.play(releases);
     } finally {
@@ -148,15 +130,6 @@ class Play {
       );
     }
     await callers.finish();
-    const isUpgraded = ({ name }: ReplicaHost): boolean =>
-      this.#ledger.buildAt(name) === this.#newest;
-    if (this.#isStrict || !replicas.every(isUpgraded) || !this.#newest.has('unique-index')) return;
-    // A late branch may have stored a duplicate that the members have refused, as their starts have warned.
-    for (const branch of branches) {
-      if (isUpgraded(branch)) continue;
-      this.#outcomes.push('branches replaced after a new constraint');
-      await rollout.replace(branch, this.#newest);
-    }
   }
 
   async #judge(callers: Callers): Promise<void> {
@@ -164,25 +137,17 @@ class Play {
     this.#violations.push(
       ...(await callers.expectRetries((call) => settled.isExecutedEverywhere(call))),
     );
-    let verdict = await this.#verdictAtRest();
-    if (verdict.violations.some((violation) => violation.startsWith('SPLIT'))) {
-      // A running branch would compare again only after minutes.
-      for (const branch of this.#world.branches) await branch.shutDown().then(() => branch.start());
-      await this.#world.pause(COMPARISON_MS);
-      verdict = await this.#verdictAtRest();
-    }
-    this.#violations.unshift(...verdict.violations);
+    this.#violations.unshift(...(await this.#verdictAtRest()).violations);
     const { book } = this.#world;
     const forced = bodiesIn(book.committed.map(({ entry }) => entry));
     if (forced.some((body) => book.recordsOf(numberOf(body)).length > 0))
       this.#outcomes.push('seeds with a call in both logs');
-    this.#outcomes.push(...[...verdict.excuses].map((report) => `seeds with a reported ${report}`));
   }
 
   async #verdictAtRest(): Promise<Verdict> {
     const world = this.#world;
     const { problem } = await converge(world, world.replicas, { isWhole: true });
     if (problem !== null) throw new Error(problem);
-    return new Verdict(world, this.#ledger, this.#newest, this.#isStrict);
+    return new Verdict(world, this.#ledger);
   }
 }

@@ -97,15 +97,6 @@ export class Rollout {
     await this.#stop(site, false);
   }
 
-  /** Gives a branch that cannot migrate an empty disk, once it has had time to hand in its updates. */
-  async replace(branch: ReplicaHost, build: Build): Promise<void> {
-    await this.#world.pause(CONVERGENCE_MS);
-    await branch.shutDown();
-    branch.loseDisk();
-    this.#ledger.past = this.#ledger.past.filter(({ site }) => site !== branch.name);
-    await this.#start(branch, build);
-  }
-
   async trade(): Promise<void> {
     for (let round = 0; round < 2; round++) {
       await this.#world.pause(50 + this.#random.below(500));
@@ -121,7 +112,7 @@ export class Rollout {
     if (database !== null)
       this.#ledger.past.push({
         site: name,
-        effects: effectsIn(database, this.#ledger.buildAt(name), site.service.edition),
+        effects: effectsIn(database, this.#ledger.buildAt(name)),
       });
     if (database !== null && spareReportOf(database) !== null) this.reached.add('spare values');
     this.#world.note(`${name} ${isKill ? 'is killed' : 'stops'}`);

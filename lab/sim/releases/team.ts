@@ -1,5 +1,5 @@
 /**
- * Takes a run through its releases. In edition 3, the team also leaves a canary running, undoes releases and reuses their
+ * Takes a run through its releases. The team also leaves a canary running, undoes releases and reuses their
  * versions, while a member is dead or the branch is closed. After each step, every open site must serve at once.
  */
 
@@ -21,7 +21,6 @@ interface TeamInit {
   readonly callers: Callers;
   readonly rollout: Rollout;
   readonly random: Random;
-  readonly isEdition3: boolean;
 }
 
 export class Team {
@@ -49,7 +48,7 @@ export class Team {
     let isWhole = true;
     for (const edits of releases) {
       const build = this.current.with(edits);
-      const onlyAdds = this.#init.isEdition3 && edits.every(isAdditive);
+      const onlyAdds = edits.every(isAdditive);
       await this.#drawAbsences(onlyAdds);
       const outcome = await (onlyAdds ? this.#add(build) : this.#migrate(build));
       this.outcomes.push(`rollouts ${outcome}`);
@@ -63,10 +62,9 @@ export class Team {
     await this.#upgradeBranch();
   }
 
-  /** Only edition 3 draws these. */
   #draws(situation: string, inCases: number): boolean {
-    const { isEdition3, random, rollout } = this.#init;
-    if (!isEdition3 || !random.chance(1, inCases)) return false;
+    const { random, rollout } = this.#init;
+    if (!random.chance(1, inCases)) return false;
     rollout.reached.add(situation);
     return true;
   }
@@ -207,7 +205,6 @@ export class Team {
   }
 
   async #expectProgress(includesForced: boolean): Promise<void> {
-    const { isEdition3, callers } = this.#init;
-    if (isEdition3) this.violations.push(...(await callers.expectProgress(includesForced)));
+    this.violations.push(...(await this.#init.callers.expectProgress(includesForced)));
   }
 }

@@ -4,7 +4,8 @@ import { z } from 'zod';
 import { digestOf } from '../../../src/base/digest.js';
 import { refuse } from '../../../src/base/refusal.js';
 import { defineService, type Service } from '../../../src/engine/service/define.js';
-import type { TableDefinitions } from '../../../src/engine/merged/definition.js';
+import type { CausalUpdate } from '../../../src/engine/contract/contract.js';
+import type { MergedDatabase, TableDefinitions } from '../../../src/engine/merged/definition.js';
 import type { Database } from '../../../src/platform/ports/database.js';
 import { BACK_OFFICE_TABLES, backOfficeUpdatesOf, postingsIn } from './back-office.js';
 import { type Build, UNIQUE_SEATS } from './edits.js';
@@ -12,6 +13,8 @@ import { reservationsIn, reservationTablesOf, reserve } from './reservations.js'
 
 /** Every build accepts this size. Some builds accept up to two sizes more. */
 export const USUAL_SIZE = 1;
+
+const FIRST_DAYS = 14;
 
 const key = { call: z.string() };
 
@@ -62,20 +65,15 @@ function tablesOf(
     totals: { key: { item: z.string() }, counters: ['runs'] },
     ...(!build.has('drop-table') && { drafts: { key } }),
     ...(build.has('new-table') && { cards: { key, columns: { points: z.int() } } }),
+    ...reservationTablesOf(build),
+    ...BACK_OFFICE_TABLES,
+    warranties: {
+      key,
+      columns: { days: z.int().default(addedValuesOf(build).days) },
+      ...(build.has('changed-default') && { firstDefaults: { days: FIRST_DAYS } }),
+    },
   };
 }
-
-const FIRST_DAYS = 14;
-
-const tablesOfEdition3 = (build: Build): TableDefinitions => ({
-  ...reservationTablesOf(build),
-  ...BACK_OFFICE_TABLES,
-  warranties: {
-    key,
-    columns: { days: z.int().default(addedValuesOf(build).days) },
-    ...(build.has('changed-default') && { firstDefaults: { days: FIRST_DAYS } }),
-  },
-});
 
 const bookingsOf = (build: Build): string =>
   `CREATE TABLE bookings (position INTEGER PRIMARY KEY, call TEXT NOT NULL, item TEXT NOT NULL, seat INTEGER NOT NULL,
@@ -90,7 +88,14 @@ export const addedValuesOf = (build: Build) => ({
   days: build.has('changed-default') ? 21 : FIRST_DAYS,
 });
 
-export function tillService(build: Build, edition: Service['edition']): Service {
+type Sell = CausalUpdate<
+  ReturnType<typeof argumentsOf>,
+  z.ZodObject,
+  MergedDatabase<ReturnType<typeof tablesOf>>
+>;
+
+/** With `editSell`, a test changes the update `sell`. */
+export function tillService(build: Build, editSell = (sell: Sell): Sell => sell): Service {
   const { names } = build;
   const { tax, bonus, points } = addedValuesOf(build);
   const args = argumentsOf(build);
@@ -99,46 +104,44 @@ export function tillService(build: Build, edition: Service['edition']): Service 
   const unitsOf = ({ quantity, parcels }: z.output<typeof args>): number =>
     (build.has('new-default') ? Number(quantity) : 1) *
     (build.has('nested-default') ? Number(parcels[0]?.count) : 1);
+  const sell: Sell = {
+    about: 'Records a sale',
+    ordering: 'causal',
+    args,
+    ...renames,
+    apply(db, sale) {
+      const { call, item, note = 'none' } = sale;
+      db.put(names.sales, {
+        call,
+        [names.item]: item,
+        details: { note },
+        ...(!build.has('drop-column') && { till: 'front' }),
+        ...(build.has('filled-column') && { tax }),
+      });
+      db.ensure('tallies', { call });
+      db.add(
+        'tallies',
+        { call },
+        { runs: 1, [names.cents]: build.priceBy('price') * unitsOf(sale) },
+      );
+      if (build.has('new-counter')) db.add('tallies', { call }, { bonus });
+      if (build.has('new-table')) db.put('cards', { call, points });
+      db.put('warranties', { call });
+      db.ensure('totals', { item });
+      db.add('totals', { item }, { runs: 1 });
+      if (!build.has('drop-table')) db.put('drafts', { call });
+    },
+  };
   const service = defineService({
     name: 'till',
     version: build.migrations.length + 1,
     migrations: Object.fromEntries(build.migrations.map((sql, index) => [index + 2, sql])),
-    edition,
-    tables: {
-      ...tablesOf(build),
-      ...(edition > 2 && tablesOfEdition3(build)),
-    },
+    edition: 3,
+    tables: tablesOf(build),
     schema: { forced: bookingsOf(build) },
     queries: {},
     updates: {
-      sell: {
-        about: 'Records a sale',
-        ordering: 'causal',
-        args,
-        ...renames,
-        apply(db, sale) {
-          const { call, item, note = 'none' } = sale;
-          db.put(names.sales, {
-            call,
-            [names.item]: item,
-            details: { note },
-            ...(!build.has('drop-column') && { till: 'front' }),
-            ...(build.has('filled-column') && { tax }),
-          });
-          db.ensure('tallies', { call });
-          db.add(
-            'tallies',
-            { call },
-            { runs: 1, [names.cents]: build.priceBy('price') * unitsOf(sale) },
-          );
-          if (build.has('new-counter')) db.add('tallies', { call }, { bonus });
-          if (build.has('new-table')) db.put('cards', { call, points });
-          if (edition > 2) db.put('warranties', { call });
-          db.ensure('totals', { item });
-          db.add('totals', { item }, { runs: 1 });
-          if (!build.has('drop-table')) db.put('drafts', { call });
-        },
-      },
+      sell: editSell(sell),
       book: {
         about: 'Books a seat, and returns its price',
         ordering: 'forced',
@@ -157,17 +160,15 @@ export function tillService(build: Build, edition: Service['edition']): Service 
           return cents;
         },
       },
-      ...(edition > 2 && {
-        ...backOfficeUpdatesOf(build, itemSchemaOf(build)),
-        reserve: {
-          about: 'Reserves a seat in a declared table, and returns what it has stored',
-          ordering: 'forced' as const,
-          args: args.extend({ after: z.string().optional() }),
-          ...renames,
-          apply: (db: Database, reservation: z.output<typeof args>) =>
-            reserve(db, build, reservation, build.priceBy('forced-price') * unitsOf(reservation)),
-        },
-      }),
+      ...backOfficeUpdatesOf(build, itemSchemaOf(build)),
+      reserve: {
+        about: 'Reserves a seat in a declared table, and returns what it has stored',
+        ordering: 'forced' as const,
+        args: args.extend({ after: z.string().optional() }),
+        ...renames,
+        apply: (db: Database, reservation: z.output<typeof args>) =>
+          reserve(db, build, reservation, build.priceBy('forced-price') * unitsOf(reservation)),
+      },
     },
   });
   return { ...service, codeDigest: digestOf(build.edits.join()) };
@@ -185,12 +186,12 @@ export interface Effect {
   readonly days?: number;
 }
 
-export function effectsIn(database: Database, build: Build, edition: number): Map<string, Effect> {
+export function effectsIn(database: Database, build: Build): Map<string, Effect> {
   const { sales, item, cents } = build.names;
   const added = [
     build.has('filled-column') ? ', tax' : '',
     build.has('new-counter') ? ', bonus' : '',
-    edition > 2 ? ', (SELECT days FROM warranties WHERE call = tallies.call) AS days' : '',
+    ', (SELECT days FROM warranties WHERE call = tallies.call) AS days',
     build.has('new-table')
       ? ', (SELECT total(points) FROM cards WHERE call = tallies.call) AS points'
       : '',
@@ -202,7 +203,8 @@ export function effectsIn(database: Database, build: Build, edition: number): Ma
     ...database.all<Effect>(
       'SELECT call, count(*) AS runs, sum(cents) AS cents, min(item) AS item FROM bookings GROUP BY call ORDER BY call',
     ),
-    ...(edition > 2 ? [...reservationsIn(database, build), ...postingsIn(database)] : []),
+    ...reservationsIn(database, build),
+    ...postingsIn(database),
   ];
   return new Map(effects.map((effect) => [effect.call, effect]));
 }

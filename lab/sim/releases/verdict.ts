@@ -1,7 +1,4 @@
-/**
- * Judges the final states by the ledger. In edition 3, each call takes effect once or is refused, the states are
- * equal, and the past is unchanged. An earlier edition may deviate only if the run has a cause and a replica reports it.
- */
+/** Judges the final states by the ledger: each call takes effect once or is refused, the states are equal, and the past is unchanged. */
 
 import { isDeepStrictEqual } from 'node:util';
 import { assert } from '../../../src/base/assert.js';
@@ -9,20 +6,9 @@ import type { ReplicaHost } from '../hosts/replica-host.js';
 import type { World } from '../world.js';
 import { isRecordedBy } from '../../../src/engine/recorded/record-call.js';
 import { CENTS_PER_EURO, isStockUpdate, MOST_EUROS } from './back-office.js';
-import type { Build } from './edits.js';
 import { type Call, isRefusalOfSeat, type Ledger, outcomeOf } from './ledger.js';
 import { anomaliesIn } from './reservations.js';
 import { addedValuesOf, type Effect, effectsIn, itemSchemaOf, surplusIn } from './till-service.js';
-
-/** The log lines that report a deviation. */
-const REPORTS = {
-  'second body': /update \S+ \(sell\) has a second body/,
-  divergence: /DIVERGED.*\bbuild/,
-  replay: /CODE CHANGED/,
-  constraint: /NEW CONSTRAINT/,
-};
-
-type Report = keyof typeof REPORTS;
 
 /** Whether the values are equal that both have. */
 const agree = (one: object, other: object): boolean =>
@@ -32,25 +18,19 @@ const agree = (one: object, other: object): boolean =>
 
 export class Verdict {
   readonly violations: string[] = [];
-  /** The reports that have excused a deviation. */
-  readonly excuses = new Set<Report>();
   readonly #world: World;
   readonly #ledger: Ledger;
-  readonly #newest: Build;
-  readonly #isStrict: boolean;
   readonly #states = new Map<string, ReadonlyMap<string, Effect>>();
 
-  constructor(world: World, ledger: Ledger, newest: Build, isStrict: boolean) {
+  constructor(world: World, ledger: Ledger) {
     this.#world = world;
     this.#ledger = ledger;
-    this.#newest = newest;
-    this.#isStrict = isStrict;
     for (const site of world.sites) this.#judgeSite(site);
     this.#judgePast();
     this.#judgeEquality();
     this.#judgeLogs();
     for (const call of ledger.calls) if (call.operation === 'charge') this.#judgeFee(call);
-    for (const { id, isOrdinary, errors } of isStrict ? ledger.calls : [])
+    for (const { id, isOrdinary, errors } of ledger.calls)
       if (isOrdinary && errors[0] && !isRefusalOfSeat(errors[0]))
         this.violations.push(`FAILED CALL: ${id}: ${errors[0].message}`);
   }
@@ -76,71 +56,47 @@ export class Verdict {
       this.violations.push(`UNCHECKED: ${id} has charged ${cents} cents`);
   }
 
-  /** `excuse` is false if the run has no cause for this deviation. If `site` is given, that site must have reported it. */
-  #deviation(text: string, excuse: Report | false, site = ''): void {
-    if (this.#isStrict || excuse === false) return void this.violations.push(text);
-    const isReport = (line: string): boolean =>
-      line.includes(`${site}: `) && REPORTS[excuse].test(line);
-    if (this.#world.said.some(isReport)) this.excuses.add(excuse);
-    else this.violations.push(`${text}, without a report`);
-  }
-
   #judgeSite(site: ReplicaHost): void {
-    const { name, database, service } = site;
+    const { name, database } = site;
     assert(database !== null, `${name} does not run`);
     const build = this.#ledger.buildAt(name);
-    const effects = effectsIn(database, build, service.edition);
-    for (const rows of service.edition > 2 ? anomaliesIn(database, build) : [])
+    const effects = effectsIn(database, build);
+    for (const rows of anomaliesIn(database, build))
       this.violations.push(`NOT SERIAL: ${name} has rows in ${rows}`);
     this.#states.set(name, effects);
     for (const call of this.#ledger.calls) {
       const effect = effects.get(call.id);
-      this.#judgeCount(site, call, effect?.runs ?? 0);
+      this.#judgeCount(name, call, effect?.runs ?? 0);
       if (effect?.runs === 1 && !this.#isRight(call, effect))
         this.violations.push(`WRONG: ${name} has ${JSON.stringify(effect)}`);
     }
-    const doubled = [...effects.values()].filter(({ runs }) => runs > 1).length;
-    const reported = new Set(
-      this.#world.said.flatMap((line) => REPORTS['second body'].exec(line) ?? []),
-    ).size;
-    if (doubled > reported)
-      this.violations.push(
-        `DOUBLED: ${name} has ${doubled} such calls, and ${reported} are reported`,
-      );
     const surplus = surplusIn(database);
     if (surplus !== 0) this.violations.push(`WRONG: the totals of ${name} are off by ${surplus}`);
   }
 
-  #judgeCount({ name: site, isBranch }: ReplicaHost, call: Call, runs: number): void {
+  #judgeCount(site: string, call: Call, runs: number): void {
     const outcome = outcomeOf(call);
     const text = `${site} counts the ${outcome} call ${call.id} ${runs} times`;
-    const isForced = call.operation === 'book';
-    const constraint = isForced && this.#newest.has('unique-index') && 'constraint';
-    if (runs > 1)
-      this.#deviation(`DOUBLED: ${text}`, !isForced && runs <= call.builds.size && 'second body');
-    // A replaced branch has the state of a member, and that member has warned.
-    if (runs === 0 && outcome === 'done')
-      this.#deviation(`LOST: ${text}`, constraint, isBranch ? '' : site);
+    if (runs > 1) this.violations.push(`DOUBLED: ${text}`);
+    if (runs === 0 && outcome === 'done') this.violations.push(`LOST: ${text}`);
     if (runs > 0 && outcome === 'refused')
-      this.#deviation(`NOT REFUSED: ${text}, after "${call.errors.at(-1)?.message}"`, constraint);
+      this.violations.push(`NOT REFUSED: ${text}, after "${call.errors.at(-1)?.message}"`);
   }
 
   /** Whether the values are those of one build that the call has met, or those that the caller was told. */
   #isRight({ operation, item, cents, builds, results }: Call, effect: Effect): boolean {
     if (cents !== undefined) return effect.cents === cents;
-    const isExact = this.#isStrict || !this.#newest.changesEffects;
     if (operation === 'reserve')
       return results.every((told) => agree(Object(told) as object, effect));
     if (operation === 'book')
-      return !isExact || results.every((told) => told === null || told === effect.cents);
-    // Before edition 3, a front end may leave the parse to a replica of another build (rule A24).
-    const possible = [...(this.#isStrict ? builds : this.#ledger.allBuilds)];
+      return results.every((told) => told === null || told === effect.cents);
+    const possible = [...builds];
     return possible.some((build) => {
       const values = { cents: build.priceBy('price'), ...addedValuesOf(build) };
       // The row of a second body stays, if the winning body does not write that key (rule N3).
       if (effect.points)
         values.points = Math.max(...possible.map((each) => addedValuesOf(each).points));
-      return effect.item === itemSchemaOf(build).parse(item) && (!isExact || agree(values, effect));
+      return effect.item === itemSchemaOf(build).parse(item) && agree(values, effect);
     });
   }
 
@@ -152,8 +108,9 @@ export class Verdict {
         // A second body may have arrived since.
         const mayBeCausal = operation === 'sell' || isStockUpdate(operation);
         if (now !== undefined && mayBeCausal && builds.size > 1) continue;
-        const text = `PAST CHANGED: ${site} had ${JSON.stringify(before)}, and has ${JSON.stringify(now)}`;
-        this.#deviation(text, this.#newest.changesEffects && 'replay', site);
+        this.violations.push(
+          `PAST CHANGED: ${site} had ${JSON.stringify(before)}, and has ${JSON.stringify(now)}`,
+        );
       }
     }
   }
@@ -171,8 +128,7 @@ export class Verdict {
         : site.stateHash(),
     );
     const other = sites.find((_, index) => states[index] !== states[0]);
-    if (other === undefined) return;
-    const excuse = this.#newest.changesEffects && (isMixed ? 'constraint' : 'divergence');
-    this.#deviation(`SPLIT: ${other.name} has another state than ${sites[0]?.name}`, excuse);
+    if (other !== undefined)
+      this.violations.push(`SPLIT: ${other.name} has another state than ${sites[0]?.name}`);
   }
 }

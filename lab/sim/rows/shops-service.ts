@@ -1,5 +1,5 @@
 /**
- * Adds shops with numbered invoices to a service of edition 3 (rule N12). A shop and an invoice have the tag of the
+ * Adds shops with numbered invoices to a service (rule N12). A shop and an invoice have the tag of the
  * update that has created them. Each write also stores the tag that its user has seen.
  */
 

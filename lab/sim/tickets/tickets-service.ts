@@ -1,4 +1,4 @@
-/** Adds tickets to a service of edition 3. A punch edits a ticket's row, on each of the paths of rule N9. */
+/** Adds tickets to a service. A punch edits a ticket's row, on each of the paths of rule N9. */
 
 import { z } from 'zod';
 import { defineService, inputOfService, type Service } from '../../../src/engine/service/define.js';

@@ -1,4 +1,4 @@
-/** Adds forced updates that read to a service of edition 3: over forced tables, and over a causal table (rules N10, N11). */
+/** Adds forced updates that read to a service: over forced tables, and over a causal table (rules N10, N11). */
 
 import { z } from 'zod';
 import { refuse } from '../../../src/base/refusal.js';

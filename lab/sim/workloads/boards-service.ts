@@ -23,7 +23,6 @@ const WRITE = z.object({
 const EDIT = BOARD.extend({
   tag: z.string(),
   writes: z.array(WRITE),
-  /** Only edition 3 refuses the edit of a missing row. */
   ifMissing: z.enum(['refuse', 'skip']).optional(),
 });
 
@@ -39,11 +38,13 @@ const notes = {
   },
 };
 
-const tables = { notes, cards: { ...notes, counters: ['likes', 'views'], indexes: [['done']] } };
+const boardTables = {
+  notes,
+  cards: { ...notes, counters: ['likes', 'views'], indexes: [['done']] },
+};
 
-/** A recorded update has no SQL, so edition 3 merges `edits` too. */
-const recordedTables = {
-  ...tables,
+const tables = {
+  ...boardTables,
   edits: {
     key: { board: z.int(), tag: z.string() },
     columns: { stamp: z.string(), timeMs: z.int() },
@@ -51,7 +52,7 @@ const recordedTables = {
   },
 };
 
-const listOf = (name: string): string => `CREATE TABLE ${name} (
+const PAYMENTS = `CREATE TABLE payments (
   board INTEGER, tag TEXT, stamp TEXT, timeMs INTEGER, runs INTEGER, PRIMARY KEY (board, tag)
 ) WITHOUT ROWID`;
 
@@ -100,73 +101,62 @@ export function notePayment(
 
 const rowsOf = (db: Database, board: number): Record<string, Json> =>
   Object.fromEntries(
-    Object.keys(tables).flatMap((table) =>
+    Object.keys(boardTables).flatMap((table) =>
       db
         .all<Record<string, Json>>(`SELECT * FROM ${table} WHERE board = ? ORDER BY id`, [board])
         .map((row) => [`${table}/${row['id'] as string}`, row]),
     ),
   );
 
-export const boardsIn = (edition: 2 | 3): Service =>
-  defineService({
-    name: 'boards',
-    version: 1,
-    edition,
-    tables: edition === 2 ? tables : recordedTables,
-    schema: { ...(edition === 2 && { causal: listOf('edits') }), forced: listOf('payments') },
-    seed(db) {
-      for (let board = 0; board < SEEDED_BOARDS; board++) run(db, board, INITIAL_WRITES);
-    },
-    queries: {
-      board: {
-        about: 'The rows of a board, and the edits that made them',
-        args: BOARD,
-        run: (db, { board }) => ({
-          rows: rowsOf(db, board),
-          edits: db.all(
-            `SELECT tag, stamp, timeMs, runs FROM (SELECT * FROM edits UNION ALL SELECT * FROM payments)
-           WHERE board = ? ORDER BY tag`,
-            [board],
-          ),
-        }),
-      },
-      rows: {
-        about: 'The rows of a board; only merged tables can wake a watch of this query',
-        args: BOARD,
-        run: (db, { board }) => ({ rows: rowsOf(db, board) }),
-      },
-    },
-    updates: {
-      edit: {
-        about: 'Writes rows of a board',
-        ordering: 'causal',
-        args: EDIT,
-        apply(db, { board, tag, writes, ifMissing }, { stamp, timeMs }) {
-          if (edition === 2) {
-            db.run(
-              'INSERT INTO edits VALUES (?, ?, ?, ?, 1) ON CONFLICT DO UPDATE SET runs = runs + 1',
-              [board, tag, stamp, timeMs],
-            );
-          } else {
-            const recorded = db as MergedDatabase<typeof recordedTables>;
-            recorded.ensure('edits', { board, tag, stamp, timeMs });
-            recorded.add('edits', { board, tag }, { runs: 1 });
-          }
-          run(db, board, writes, ifMissing);
-        },
-      },
-      pay: {
-        about: 'Writes rows of a board in the total order, and may then refuse',
-        ordering: 'forced',
-        args: EDIT.extend({ isDeclined: z.boolean() }),
-        apply(db, { board, tag, writes, ifMissing, isDeclined }, { stamp, timeMs }) {
-          notePayment(db, board, tag, { stamp, timeMs });
-          run(db, board, writes, ifMissing);
-          return isDeclined ? refuse('declined') : null;
-        },
-      },
-    },
-  });
-
 /** The processes of chaos load this export. */
-export const service = boardsIn(3);
+export const service: Service = defineService({
+  name: 'boards',
+  version: 1,
+  edition: 3,
+  tables,
+  schema: { forced: PAYMENTS },
+  seed(db) {
+    for (let board = 0; board < SEEDED_BOARDS; board++) run(db, board, INITIAL_WRITES);
+  },
+  queries: {
+    board: {
+      about: 'The rows of a board, and the edits that made them',
+      args: BOARD,
+      run: (db, { board }) => ({
+        rows: rowsOf(db, board),
+        edits: db.all(
+          `SELECT tag, stamp, timeMs, runs FROM (SELECT * FROM edits UNION ALL SELECT * FROM payments)
+           WHERE board = ? ORDER BY tag`,
+          [board],
+        ),
+      }),
+    },
+    rows: {
+      about: 'The rows of a board; only merged tables can wake a watch of this query',
+      args: BOARD,
+      run: (db, { board }) => ({ rows: rowsOf(db, board) }),
+    },
+  },
+  updates: {
+    edit: {
+      about: 'Writes rows of a board',
+      ordering: 'causal',
+      args: EDIT,
+      apply(db, { board, tag, writes, ifMissing }, { stamp, timeMs }) {
+        db.ensure('edits', { board, tag, stamp, timeMs });
+        db.add('edits', { board, tag }, { runs: 1 });
+        run(db, board, writes, ifMissing);
+      },
+    },
+    pay: {
+      about: 'Writes rows of a board in the total order, and may then refuse',
+      ordering: 'forced',
+      args: EDIT.extend({ isDeclined: z.boolean() }),
+      apply(db, { board, tag, writes, ifMissing, isDeclined }, { stamp, timeMs }) {
+        notePayment(db, board, tag, { stamp, timeMs });
+        run(db, board, writes, ifMissing);
+        return isDeclined ? refuse('declined') : null;
+      },
+    },
+  },
+});

@@ -1,7 +1,7 @@
 /** The change feed of simulated clusters, in scenes that seeds rarely reach (rule A30). */
 
 import { expect } from 'chai';
-import { boardsIn } from '../../../lab/sim/workloads/boards-service.js';
+import { service as boards } from '../../../lab/sim/workloads/boards-service.js';
 import type { Client } from '../../../src/client/api.js';
 import type { Change } from '../../../src/wire/history/change.js';
 import { between, cut } from '../../world/crowd.js';
@@ -43,7 +43,7 @@ describe('the change feed of a simulated cluster', function () {
     }));
 
   it('lists no keys for a forced update that wrote none, although the next update writes a row', () =>
-    inWorlds([1], { service: boardsIn(2), keepHistoryMs: HOUR_MS }, async (world) => {
+    inWorlds([1], { service: boards, keepHistoryMs: HOUR_MS }, async (world) => {
       const client = await world.client([], { user: 'ann' });
       const writes = [{ method: 'remove', table: 'notes', id: 'a', values: {} }];
       await world.until(
@@ -52,7 +52,10 @@ describe('the change feed of a simulated cluster', function () {
       await world.until(client.update('edit', { board: 1, tag: 'y', writes }));
       expect((await read(world, client)).map(({ keys }) => keys)).to.deep.equal([
         [],
-        [{ table: 'notes', key: { board: 1, list: 'a', id: 'a' } }],
+        [
+          { table: 'edits', key: { board: 1, tag: 'y' } },
+          { table: 'notes', key: { board: 1, list: 'a', id: 'a' } },
+        ],
       ]);
     }));
 

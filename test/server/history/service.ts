@@ -8,7 +8,7 @@ const ITEM = z.object({ item: z.string() });
 export const shelf = defineService({
   name: 'shelf',
   version: 1,
-  edition: 2,
+  edition: 3,
   tables: { items: { key: { item: z.string() }, columns: { count: z.int() } } },
   queries: {},
   updates: {
@@ -16,6 +16,7 @@ export const shelf = defineService({
       about: 'Sets the count of an item',
       anonymous: true,
       ordering: 'causal',
+      logs: 'call',
       args: ITEM.extend({ count: z.int() }),
       apply(db, row) {
         db.put('items', row);
@@ -26,6 +27,7 @@ export const shelf = defineService({
       about: 'Adds many items with long names',
       anonymous: true,
       ordering: 'causal',
+      logs: 'call',
       args: z.object({ items: z.int() }),
       apply(db, { items }) {
         for (let n = 0; n < items; n++) db.put('items', { item: `${n}`.padEnd(1000), count: n });

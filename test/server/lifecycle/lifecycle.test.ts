@@ -27,7 +27,7 @@ describe('the lifecycle of a replica', function () {
 
   before(async () => {
     // Loads what is slow once: no time passes in the world meanwhile.
-    (await openSqlDatabase()).close();
+    (await openSqlDatabase({ edition: 3 })).close();
   });
 
   beforeEach(() => {

@@ -36,6 +36,7 @@ const args = z.object({
 const service = defineService({
   name: 'sample',
   version: 1,
+  edition: 3,
   schema: {
     causal: 'CREATE TABLE causal (text TEXT PRIMARY KEY) WITHOUT ROWID',
     forced: 'CREATE TABLE forced (text TEXT PRIMARY KEY) WITHOUT ROWID',
@@ -47,7 +48,7 @@ const service = defineService({
   },
   queries: { ask: { about: 'Asks', args, run } },
   updates: {
-    causal: { about: 'Writes', ordering: 'causal', args, check: run, apply: run },
+    causal: { about: 'Writes', ordering: 'causal', logs: 'call', args, check: run, apply: run },
     forced: { about: 'Writes', ordering: 'forced', args, apply: run },
   },
 });
@@ -79,7 +80,7 @@ describe('a replica with a mistaken service', () => {
   let logged: string[];
 
   beforeEach(async () => {
-    database = await openSqlDatabase();
+    database = await openSqlDatabase({ edition: 3 });
     service.createTables(database);
     logged = [];
     state = new ServiceState(service, database, {

@@ -111,11 +111,11 @@ describe('a replica with --import', () => {
 
   for (const [what, release] of Object.entries({
     'a later service': { version: 2, migrations: { 2: '' } },
-    'an edited service of edition 3': { edition: 3 as const },
+    'an edited service': {},
   })) {
     it(`returns without --import too, if ${what} begins with another state`, async () => {
       const service = defineService({
-        ...{ name: 'later', ...release },
+        ...{ name: 'later', edition: 3, ...release },
         ...{ tables: { rows: { key: { id: z.string() } } }, queries: {}, updates: {} },
       });
       const cluster = await listedWithoutThird('then', service);

@@ -13,6 +13,7 @@ export const ledgerOf = (version: 1 | 2, isFixed = false) =>
   defineService({
     name: 'ledger',
     version,
+    edition: 3,
     migrations: version === 1 ? {} : { 2: '' },
     schema: {
       forced: 'CREATE TABLE tickets (number INTEGER PRIMARY KEY, tag TEXT NOT NULL) WITHOUT ROWID',
@@ -45,24 +46,28 @@ export const ledgerOf = (version: 1 | 2, isFixed = false) =>
       write: {
         ...OPEN,
         ordering: 'causal',
+        logs: 'call',
         args: z.object({ tag: ID, id: ID, text: z.string() }),
         apply: (db, { id, text }) => db.put('notes', { id, text }),
       },
       like: {
         ...OPEN,
         ordering: 'causal',
+        logs: 'call',
         args: z.object({ tag: ID, id: ID }),
         apply: (db, { id }) => db.add('notes', { id }, { likes: 1 }),
       },
       remove: {
         ...OPEN,
         ordering: 'causal',
+        logs: 'call',
         args: z.object({ tag: ID, id: ID }),
         apply: (db, { id }) => db.remove('notes', { id }),
       },
       fragile: {
         ...OPEN,
         ordering: 'causal',
+        logs: 'call',
         args: z.object({ id: ID }),
         apply(db, { id }) {
           db.put('notes', { id, text: 'fragile' });
@@ -72,6 +77,7 @@ export const ledgerOf = (version: 1 | 2, isFixed = false) =>
       spin: {
         ...OPEN,
         ordering: 'causal',
+        logs: 'call',
         args: z.object({}),
         apply() {
           for (;;) Math.random();
@@ -91,6 +97,7 @@ export const ledgerOf = (version: 1 | 2, isFixed = false) =>
       pin: {
         ...OPEN,
         ordering: 'causal',
+        logs: 'call',
         args: z.object({ id: ID }),
         apply: (db, { id }) => db.patch('notes', { id }, { text: 'pinned' }),
       },

@@ -105,14 +105,6 @@ describe('a replay', () => {
     );
   });
 
-  it('refuses recorded writes under an earlier edition', async () => {
-    const { run } = await open(ledgerOf(1));
-    const update = write(1, 'a');
-    expect(await refusalOf(run({ ...update, body: { ...update.body, writes: '[2]' } }))).to.include(
-      'its recorded writes need edition 3',
-    );
-  });
-
   it('stops endless code, and continues after an endless retry', async () => {
     const real = threadWatchdog();
     const { run } = await open(ledgerOf(1), {

@@ -16,12 +16,13 @@ const boardWith = (onConflict: string): string => `
   export default defineService({
     name: 'board',
     version: 1,
+    edition: 3,
     schema: { causal: 'CREATE TABLE tasks (title TEXT PRIMARY KEY, votes INTEGER) WITHOUT ROWID' },
     visibleState: [LIST],
     queries: { tasks: { about: 'All tasks', anonymous: true, args: z.object({}), run: (db) => db.all(LIST) } },
     updates: {
       vote: {
-        about: 'Vote for a task', ordering: 'causal', args: z.object({ title: z.string() }),
+        about: 'Vote for a task', ordering: 'causal', logs: 'call', args: z.object({ title: z.string() }),
         apply: (db, { title }) => db.run('INSERT INTO tasks VALUES (?, 1) ${onConflict}', [title]),
       },
     },

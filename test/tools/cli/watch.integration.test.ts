@@ -12,7 +12,6 @@ import { HearsayProcess, PROGRAM, until } from './hearsay-process.js';
 import { hasTmux, Tmux } from '../terminal/tmux.js';
 
 interface Edit {
-  readonly edition?: number;
   readonly top?: string;
   readonly header?: string;
   readonly columns?: string;
@@ -20,7 +19,6 @@ interface Edit {
 }
 
 const sourceOf = ({
-  edition = 2,
   top = '',
   header = 'version: 1',
   columns = '',
@@ -31,7 +29,7 @@ import { z } from 'zod';
 import { STEP } from './step.js';
 const plain = { about: '', anonymous: true, args: z.object({}) };
 export default defineService({
-  name: 'tally', edition: ${edition}, ${header},
+  name: 'tally', edition: 3, ${header},
   claims: z.object({ role: z.string().default('none') }), tables: { causal: { key: { k: z.int() }, counters: ['n'] }${tables} },
   schema: { forced: 'CREATE TABLE forced (k INTEGER PRIMARY KEY, n INTEGER${columns}) WITHOUT ROWID' },
   queries: {
@@ -284,15 +282,14 @@ describe('hearsay up --watch', () => {
     }
   });
 
-  it('migrates forced tables through the log in edition 3, also after a refusal', async () => {
+  it('migrates forced tables through the log, also after a refusal', async () => {
     await client.close();
     await HearsayProcess.endAll();
-    save('tally.ts', sourceOf({ edition: 3 }));
+    save('tally.ts', sourceOf({}));
     saveStep(1);
     await start('1', '3', '--watch', '--reset');
     for (const update of ['add', 'append', 'append']) await client.update(update, {});
     const migrating = (change: string): Edit => ({
-      edition: 3,
       columns: ', m TEXT',
       header: `version: 2, migrations: { 2: 'ALTER TABLE forced ADD COLUMN m TEXT; UPDATE forced SET ${change}' }`,
     });
@@ -309,7 +306,6 @@ describe('hearsay up --watch', () => {
   it('undoes a version that only adds, and reuses its number', async () => {
     const sql = 'ALTER TABLE forced ADD COLUMN m TEXT; UPDATE forced SET n = n * 100';
     const second = {
-      edition: 3,
       columns: ', m TEXT',
       header: `version: 2, migrations: { 2: '${sql}' }`,
     };
@@ -322,7 +318,7 @@ describe('hearsay up --watch', () => {
     await client.update('add', {});
     await edit(second, /^reloaded tally, version 2/m);
     await edit(adding('gifts'), /^reloaded tally, version 3/m);
-    await edit({ edition: 3 }, /because migration 2 has SQL[^]*keeps running/);
+    await edit({}, /because migration 2 has SQL[^]*keeps running/);
     expect(await ask('sums')).to.deep.equal([21, 310]);
   });
 

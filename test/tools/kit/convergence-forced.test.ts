@@ -39,9 +39,6 @@ const writeSold = (db: Database, value: number): void => {
   db.run('REPLACE INTO sold VALUES (0, ?)', [value]);
 };
 
-const noteIn = (db: Database): number =>
-  db.get<{ value: number }>('SELECT value FROM notes')?.value ?? 0;
-
 /** The database behind the statement guard, which a service has no business with. */
 const unguarded = (db: Database): Database => (db as unknown as { readonly db: Database }).db;
 
@@ -59,6 +56,7 @@ function shop({ note = writeNote, sell }: Shop): Service {
   return defineService({
     name: 'shop',
     version: 1,
+    edition: 3,
     schema: {
       causal: 'CREATE TABLE notes (key INTEGER PRIMARY KEY, value, stamp) WITHOUT ROWID',
       forced: 'CREATE TABLE sold (key INTEGER PRIMARY KEY, value) WITHOUT ROWID',
@@ -72,6 +70,7 @@ function shop({ note = writeNote, sell }: Shop): Service {
       note: {
         about: 'Write the causal number',
         ordering: 'causal',
+        logs: 'call',
         args,
         apply: (db, { value }, context) => note(db, value, context),
       },
@@ -95,7 +94,7 @@ describe('convergence kit, forced updates', function () {
   this.timeout(60_000);
   for (const seed of SEEDS) {
     it(`takes a service that is right, refusals included, seed ${seed}`, async () => {
-      const database = await openSqlDatabase();
+      const database = await openSqlDatabase({ edition: 3 });
       let refusals = 0;
       const service = shop({
         sell(db, value, context) {
@@ -188,16 +187,6 @@ describe('convergence kit, forced updates', function () {
       /^shop is not deterministic: .* end in different states\n/,
     ],
     [
-      'a result that depends on causal updates, read behind the back of the guard',
-      () => shop({ sell: (db) => noteIn(unguarded(db)) }),
-      /^shop does not converge: .* give different results(?:\n {2}#\d+ (?:forced sell|note) .*){2,3}\nexecuted as (?:#\d+ ?)+; only there:\n {2}#\d+ gives \d\nexecuted as (?:#\d+ ?)+; only there:\n {2}#\d+ gives \d$/,
-    ],
-    [
-      'a refusal that depends on causal updates',
-      () => shop({ sell: (db) => refuse(`the note is ${noteIn(unguarded(db))}`) }),
-      /^shop does not converge: .* give different results(?:\n.*)*\n {2}#\d+ refuses: the note is \d/,
-    ],
-    [
       'a causal update that depends on how far the sequence is',
       () =>
         shop({
@@ -205,32 +194,6 @@ describe('convergence kit, forced updates', function () {
           sell: sellAll,
         }),
       /^shop does not converge: .* end in a different state\n/,
-    ],
-    [
-      'a refusal after a write',
-      () =>
-        shop({
-          sell(db, value) {
-            const sold = soldSoFar(db) + value;
-            writeSold(db, sold);
-            return sold > 20 ? refuse('sold out') : sold;
-          },
-        }),
-      /^shop: apply of #(\d+) refuses \("sold out"\) after it has written, but must refuse before any write(?:\n {2}#\d+ forced sell .*)+\nexecuted as (#\d+ )*#\1$/,
-    ],
-    [
-      'a refusal after a write that was taken back',
-      () =>
-        shop({
-          sell(db, value) {
-            const before = soldSoFar(db);
-            writeSold(db, before + value);
-            if (before + value <= 20) return before;
-            writeSold(db, before);
-            return refuse('sold out');
-          },
-        }),
-      /refuses \("sold out"\) after it has written/,
     ],
     [
       'throwing instead of a refusal',
@@ -245,14 +208,6 @@ describe('convergence kit, forced updates', function () {
       /^shop: apply of #(\d+) throws, .*: Error: sold out(?:\n {2}#\d+ forced sell .*)+\nexecuted as (#\d+ )*#\1$/,
     ],
     [
-      'reading a causal table',
-      () =>
-        shop({
-          sell: (db) => db.get<{ value: number }>('SELECT value FROM notes')?.value ?? null,
-        }),
-      /apply of #\d+ throws, .*shop\.sell reads notes, a causal table, in a forced update/,
-    ],
-    [
       'no result that can travel',
       () => shop({ sell: () => Number.NaN }),
       /apply of #\d+ throws, .*sell of shop returned a result that is not JSON/,
@@ -261,7 +216,7 @@ describe('convergence kit, forced updates', function () {
   for (const [mistake, make, counterexample] of broken) {
     for (const seed of SEEDS) {
       it(`catches ${mistake}, seed ${seed}`, async () => {
-        const database = await openSqlDatabase();
+        const database = await openSqlDatabase({ edition: 3 });
         const run = () =>
           convergenceProperty(make(), { database, random: new SeededRandom(seed), makeUpdate });
         expect(run).to.throw(ConvergenceError, counterexample);

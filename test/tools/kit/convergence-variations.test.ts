@@ -19,11 +19,11 @@ const FIRST_SHELF = 'SELECT name FROM shelves LIMIT 1';
 /** A till with the one update `sell`. */
 function till(update: Partial<Update>, tables: TableDefinitions = {}): Service {
   const sell: Update = {
-    ...{ about: '', anonymous: true, ordering: 'causal', args: z.object({}) },
+    ...{ about: '', anonymous: true, ordering: 'causal', logs: 'call', args: z.object({}) },
     apply: (db, args, { id }) => void db.run(INSERT, [id, JSON.stringify(args)]),
   };
   return defineService({
-    ...{ name: 'till', version: 1, queries: {}, tables },
+    ...{ name: 'till', version: 1, edition: 3, queries: {}, tables },
     schema: {
       causal: `CREATE TABLE sales (id TEXT PRIMARY KEY, note) WITHOUT ROWID;
         CREATE TABLE shelves (name TEXT PRIMARY KEY) WITHOUT ROWID`,
@@ -36,9 +36,6 @@ function till(update: Partial<Update>, tables: TableDefinitions = {}): Service {
 /** A till that notes `value()` with each sale. */
 const noting = (value: () => string | number): Service =>
   till({ apply: (db, _, { id }) => void db.run(INSERT, [id, value()]) });
-
-const running = (sql: string): Service =>
-  till({ apply: (db, _, { id }) => void db.run(sql, [id]) });
 
 const workload = (args: () => RandomUpdate['args'] = () => ({})) => ({
   ...{ histories: 2, updates: 6, source: sourceOf({}) },
@@ -64,29 +61,11 @@ describe('checkConvergence, on what differs between replicas', function () {
   this.timeout(60_000);
   let calls = 0;
   const faults: Record<string, readonly [service: () => Service, ...words: string[]]> = {
-    'a select without an order': [
-      () =>
-        till({
-          apply: (db, _, { id }) =>
-            void db.run(INSERT, [id, db.get(FIRST_SHELF)?.['name'] ?? null]),
-        }),
-      'end in a different state when SQLite returns unordered rows in reverse\n  #',
-      `has another result:\n  ${FIRST_SHELF}\n  {"name":"a"}, then {"name":"b"}`,
-    ],
-    'a write from a select without an order': [
-      () => running(`INSERT INTO sales VALUES (?, (${FIRST_SHELF}))`),
-      'writes other rows:\n  INSERT INTO sales VALUES (?, (SELECT',
-    ],
     'a check that depends on the order of rows': [
       () =>
         till({ check: (db) => (db.get(FIRST_SHELF)?.['name'] === 'a' ? undefined : refuse('no')) }),
       'give different results when SQLite returns',
       'the first difference is in check of #',
-    ],
-    'a function that the build for pages lacks': [
-      () => running("INSERT INTO sales VALUES (?, reverse('ab'))"),
-      'till, on the SQLite build for disk and PostgreSQL: apply of #',
-      'reverse',
     ],
     'a check that throws': [
       () => till({ check: (db) => void db.get('SELECT nmae FROM shelves') }),
@@ -158,26 +137,6 @@ describe('checkConvergence, on what differs between replicas', function () {
     });
     const report = await reportOn(service, () => ({ since: Date.now(), cents: 2 }));
     expect(report).to.equal('nothing found');
-  });
-
-  it('opens both builds for the edition of each version', async () => {
-    const sell = { about: '', anonymous: true, ordering: 'causal', args: z.object({}) } as const;
-    const version = (changes: object): Service =>
-      defineService({
-        ...{
-          name: 'till',
-          version: 1,
-          queries: {},
-          tables: { sales: { key: { id: z.string() } } },
-        },
-        updates: { sell: { ...sell, apply: (db, _, { id }) => db.put('sales', { id }) } },
-        ...changes,
-      });
-    const [earlier, later] = [
-      version({}),
-      version({ version: 2, edition: 2, migrations: { 2: '' } }),
-    ];
-    expect(await checkConvergence(later, { ...workload(), earlier })).to.include({ updates: 12 });
   });
 
   it('accepts a check that reads the clock, and leaves the clock and the time zone as they were', async () => {

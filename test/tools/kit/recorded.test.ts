@@ -1,4 +1,4 @@
-/** Both tests of a service, in edition 3. */
+/** Both tests of a service, with recorded writes. */
 
 import { expect } from 'chai';
 import * as z from 'zod';
@@ -10,7 +10,6 @@ import type { PromisesOf } from '../../../src/tools/kit/workload.js';
 import { limitingCalls } from '../../../src/tools/kit/time-limit.js';
 
 interface Build {
-  readonly edition?: 2 | 3;
   readonly version?: number;
   readonly migrations?: Record<number, string>;
   readonly logs?: 'call' | 'writes';
@@ -88,7 +87,7 @@ const TESTS = {
 };
 
 for (const [name, test] of Object.entries(TESTS)) {
-  describe(`${name} in edition 3`, () => {
+  describe(`${name} with recorded writes`, () => {
     it('keeps no write of a refusal, or of an update that edits a missing row', async () => {
       await test(shop(), workload(undefined, atMost(2, 'items')));
     });
@@ -131,12 +130,13 @@ describe('recording in a test', () => {
   });
 
   it('reports a changed apply of a logged call', async () => {
-    for (const from of [{ edition: 2 }, { logs: 'call' }] as const)
-      expect(await upgrade(from, { amount: () => 2 }, ['sell'])).to.contain('does not migrate');
+    expect(await upgrade({ logs: 'call' }, { amount: () => 2 }, ['sell'])).to.contain(
+      'does not migrate',
+    );
   });
 
   it('records with the new version too', async () => {
-    const from = { edition: 2, usesSql: true } as const;
+    const from = { logs: 'call', usesSql: true } as const;
     expect(await upgrade(from, { usesSql: true }, ['sell'])).to.contain("logs: 'call'");
     expect(await upgrade(from, { usesSql: true, logs: 'call' }, ['sell'])).to.equal('passed');
   });

@@ -44,6 +44,7 @@ const board = ({
   defineService({
     name: 'board',
     version: 1,
+    edition: 3,
     schema: {
       causal: 'CREATE TABLE notes (topic TEXT PRIMARY KEY, text, stamp) WITHOUT ROWID',
       forced: 'CREATE TABLE cakes (key INTEGER PRIMARY KEY, left) WITHOUT ROWID',
@@ -67,6 +68,7 @@ const board = ({
         about: 'Write a note',
         anonymous: true,
         ordering: 'causal',
+        logs: 'call',
         args: z.object({ topic: z.string(), text: z.string() }),
         apply: (db, { topic, text }, { stamp }) => write(db, topic, text, stamp),
       },
@@ -154,11 +156,6 @@ describe('simulate', () => {
         },
       },
       /^board, at rm-\d: apply of #2 throws, .*UNIQUE constraint.*\n\n {2}#1 .*\n {2}#2 .*\n\n/,
-    ],
-    [
-      'an update that refuses after it has written',
-      { take: (db) => setLeft(db, leftIn(db)) ?? refuse('no') },
-      /^board, at rm-\d: apply of #1 refuses \("no"\) after it has written/,
     ],
     [
       'an update that depends on more than the state',

@@ -123,6 +123,7 @@ describe('an update that the service has lost', function () {
     defineService({
       name: 'shop',
       version,
+      edition: 3,
       migrations: Object.fromEntries([2, 3].slice(0, version - 1).map((each) => [each, ''])),
       schema: { causal: 'CREATE TABLE rows (id TEXT PRIMARY KEY) WITHOUT ROWID' },
       queries: {
@@ -139,6 +140,7 @@ describe('an update that the service has lost', function () {
           {
             about: 'Adds a row',
             ordering: 'causal' as const,
+            logs: 'call' as const,
             args: z.object(shape),
             apply: (
               db: { run(sql: string, values: string[]): unknown },

@@ -1,4 +1,4 @@
-/** Forced tables of edition 3 migrate at one position of the log (rule N7). */
+/** Forced tables migrate at one position of the log (rule N7). */
 
 import { expect } from 'chai';
 import { z } from 'zod';

@@ -10,19 +10,18 @@ import { forSeeds, World } from '../world.js';
 
 const row = { id: z.int(), text: z.string() };
 
-const notes = (edition: 2 | 3) =>
-  defineService({
-    ...{ name: 'notes', edition, version: edition - 1, migrations: edition === 3 ? { 2: '' } : {} },
-    claims: z.object({}),
-    authorize: () => undefined,
-    tables: { notes: { key: { id: row.id }, columns: { text: row.text }, counters: ['views'] } },
-    queries: {
-      all: { args: z.object({}), run: (db) => db.all('SELECT * FROM notes ORDER BY id') },
-    },
-    updates: {
-      put: { ordering: 'causal', args: z.object(row), apply: (db, args) => db.put('notes', args) },
-    },
-  });
+const service = defineService({
+  ...{ name: 'notes', edition: 3 },
+  claims: z.object({}),
+  authorize: () => undefined,
+  tables: { notes: { key: { id: row.id }, columns: { text: row.text }, counters: ['views'] } },
+  queries: {
+    all: { args: z.object({}), run: (db) => db.all('SELECT * FROM notes ORDER BY id') },
+  },
+  updates: {
+    put: { ordering: 'causal', args: z.object(row), apply: (db, args) => db.put('notes', args) },
+  },
+});
 
 const imported = (id: number) => ({ id, text: 'imported', views: 3 });
 
@@ -34,8 +33,7 @@ describe('an import', function () {
   let world: World;
   afterEach(() => world.close());
 
-  async function begin(edition: 2 | 3, seed = 1): Promise<void> {
-    const service = notes(edition);
+  async function begin(seed = 1): Promise<void> {
     world = new World({ seed, service, replicas: 3, frontends: 2, trace: false });
     await world.start();
     await world.run(3000);
@@ -51,7 +49,7 @@ describe('an import', function () {
 
   it('adds each row once, while two imports overlap and replicas crash', () =>
     forSeeds([1, 2, 3, 4, 5, 6], async (seed) => {
-      await begin(3, seed);
+      await begin(seed);
       const ids = Array.from({ length: 30 }, (_, id) => id);
       const importAll = async (client: Client, size: number): Promise<number> => {
         let added = 0;
@@ -80,7 +78,7 @@ describe('an import', function () {
     }));
 
   it('keeps the row that a cut-off site has created earlier', async () => {
-    await begin(3);
+    await begin();
     const links = between(['rm-3', 'fe-2'], ['rm-1', 'rm-2', 'fe-1']);
     cut(world, links, null);
     await world.run(15_000);
@@ -90,27 +88,5 @@ describe('an import', function () {
     expect(result).to.deep.equal({ added: [2] });
     mend(world, links);
     await expectRows([{ id: 1, text: 'own', views: 3 }, imported(2)]);
-  });
-
-  it('enters no log until edition 3 is adopted, even without rows', async () => {
-    await begin(2);
-    const upgrade = async (
-      ...hosts: (typeof world.replicas | typeof world.frontends)[number][]
-    ) => {
-      for (const host of hosts) {
-        await world.until(host.shutDown());
-        host.service = notes(3);
-        await world.until(host.start());
-        await world.run(3000);
-      }
-    };
-    await upgrade(world.replica('rm-1'), world.replica('rm-2'), world.frontend('fe-1'));
-    await world.until(world.replica('rm-3').shutDown());
-    await world.run(5000);
-    const failure = await world.until(send(await connect('fe-1')).catch((error: unknown) => error));
-    expect(failure).to.include({ code: 'VERSION' }).and.property('message').includes('edition 3');
-    await upgrade(world.replica('rm-3'));
-    await world.until(send(await connect('fe-1'), 1));
-    await expectRows([imported(1)]);
   });
 });

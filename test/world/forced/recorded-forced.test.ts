@@ -7,7 +7,7 @@ import { defineService } from '../../../src/engine/service/define.js';
 import { expectRest } from '../crowd.js';
 import { World } from '../world.js';
 
-describe('a forced update of edition 3', function () {
+describe('a recorded forced update', function () {
   this.timeout(60_000);
   let world: World;
   let runs = 0;

@@ -16,11 +16,11 @@ const without = <Of extends object>(of: Of, ...names: string[]) =>
   Object.fromEntries(Object.entries(of).filter(([name]) => !names.includes(name))) as Of;
 
 /** The library before its tables were forced. */
-function withoutRules(edition: 2 | 3): Service {
+function withoutRules(): Service {
   const tables = Object.entries(input.tables as TableDefinitions).map(
     ([name, table]) => [name, without(table, 'ordering', 'unique')] as const,
   );
-  return defineService({ ...input, edition, tables: Object.fromEntries(tables) });
+  return defineService({ ...input, tables: Object.fromEntries(tables) });
 }
 
 describe('a transaction', function () {
@@ -126,23 +126,10 @@ describe('a transaction', function () {
     await expectRest(world, 20_000);
   });
 
-  it('waits until edition 3 is adopted', async () => {
-    const adopting = defineService({ ...input, version: 2, migrations: { 2: '' } });
-    await begin({ service: withoutRules(2) });
-    await restart('rm-1 rm-2 fe-1', adopting);
-    await world.until(world.replica('rm-3').shutDown());
-    await world.run(5000);
-    expect(await call('register', { members: [ANN] }))
-      .to.have.property('message')
-      .that.includes('needs edition 3');
-    await restart('rm-3', adopting);
-    expect(await call('register', { members: [ANN] })).to.include({ result: null });
-  });
-
   it('leaves the duplicates of an earlier build to status, until they are repaired', async () => {
     const duplicates = async () =>
       (await world.until((await connect()).status())).members[0]?.duplicates;
-    await begin({ service: withoutRules(3) });
+    await begin({ service: withoutRules() });
     await call('register', { members: [ANN, { ...ANN, id: 'b' }] });
     await restart('rm-1 rm-2 rm-3 fe-1');
     expect(await duplicates()).to.deep.equal([{ table: 'members', columns: ['email'], values: 1 }]);

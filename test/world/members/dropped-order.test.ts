@@ -9,7 +9,7 @@ import { startWorld, type World } from '../world.js';
 /** Hand-written SQL without write times, so the last execution wins. */
 const service = defineService({
   name: 'notes',
-  edition: 2,
+  edition: 3,
   schema: { causal: 'CREATE TABLE notes (id TEXT PRIMARY KEY, text TEXT) WITHOUT ROWID' },
   queries: {
     text: {
@@ -20,6 +20,7 @@ const service = defineService({
   updates: {
     write: {
       ordering: 'causal',
+      logs: 'call',
       args: z.object({ text: z.string() }),
       apply: (db, { text }) => void db.run("INSERT OR REPLACE INTO notes VALUES ('a', ?)", [text]),
     },

@@ -14,9 +14,9 @@ const entry = z.object({ key: z.string(), value: z.string() });
 const notes = defineService({
   name: 'notes',
   version: 1,
-  edition: 2,
+  edition: 3,
   tables: { notes: { key: { key: z.string() }, columns: { value: z.string() } } },
-  schema: { forced: 'CREATE TABLE cards (key TEXT PRIMARY KEY, value TEXT) WITHOUT ROWID' },
+  schema: { forced: 'CREATE TABLE cards (key TEXT PRIMARY KEY, size INTEGER) WITHOUT ROWID' },
   queries: {
     size: {
       about: 'The length of all notes',
@@ -35,7 +35,7 @@ const notes = defineService({
       about: 'Adds a card',
       ordering: 'forced',
       args: entry,
-      apply: (db, { key, value }) => db.run('INSERT INTO cards VALUES (?, ?)', [key, value]),
+      apply: (db, { key, value }) => db.run('INSERT INTO cards VALUES (?, ?)', [key, value.length]),
     },
   },
 });

@@ -13,6 +13,7 @@ let runs = 0;
 const service = defineService({
   name: 'rows',
   version: 1,
+  edition: 3,
   schema: { causal: 'CREATE TABLE rows (id TEXT PRIMARY KEY) WITHOUT ROWID' },
   visibleState: ['SELECT * FROM rows ORDER BY id'],
   queries: {
@@ -30,6 +31,7 @@ const service = defineService({
     add: {
       about: 'adds a row',
       ordering: 'causal',
+      logs: 'call',
       anonymous: true,
       args: z.object({}),
       apply: (db, _, { id }) => void db.run('INSERT INTO rows VALUES (?)', [id]),

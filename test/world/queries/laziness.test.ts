@@ -16,6 +16,7 @@ const [about, ordering, anonymous] = ['A test', 'causal', true] as const;
 const service = defineService({
   name: 'rows',
   version: 1,
+  edition: 3,
   schema: { causal: 'CREATE TABLE rows (id TEXT PRIMARY KEY) WITHOUT ROWID' },
   visibleState: ['SELECT * FROM rows ORDER BY id'],
   queries: {
@@ -26,7 +27,7 @@ const service = defineService({
   },
   updates: {
     insert: {
-      ...{ about, ordering, anonymous, args: z.object({ id: z.string() }) },
+      ...{ about, ordering, anonymous, logs: 'call' as const, args: z.object({ id: z.string() }) },
       apply: (db, { id }) => void db.run('INSERT INTO rows VALUES (?)', [id]),
     },
   },

@@ -24,6 +24,7 @@ const ROWS = '(id TEXT PRIMARY KEY, owner TEXT) WITHOUT ROWID';
 const service = defineService({
   name: 'rows',
   version: 1,
+  edition: 3,
   schema: {
     causal: `CREATE TABLE a ${ROWS}; CREATE TABLE b ${ROWS}`,
     forced: `CREATE TABLE ordered ${ROWS}`,
@@ -63,6 +64,7 @@ const service = defineService({
     add: {
       about: 'adds a row',
       ordering: 'causal',
+      logs: 'call',
       args: table,
       apply: (db, args, { id, user }) =>
         void db.run(`INSERT INTO ${args.table} VALUES (?, ?)`, [id, user]),
@@ -156,6 +158,7 @@ describe('live queries', function () {
       defineService({
         name: 'rows',
         version,
+        edition: 3,
         migrations,
         schema: { causal: `CREATE TABLE ${name} ${ROWS}` },
         visibleState: [`SELECT * FROM ${name} ORDER BY id`],
@@ -164,6 +167,7 @@ describe('live queries', function () {
           add: {
             about: 'adds a row',
             ordering: 'causal',
+            logs: 'call',
             args: z.object({}),
             apply: (db, _, { id }) => void db.run(`INSERT INTO ${name} VALUES (?, '')`, [id]),
           },

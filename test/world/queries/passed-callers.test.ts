@@ -47,7 +47,7 @@ function pass(user: string, args: object = {}): true {
 
 const mail = (seeingCaller: object): Service =>
   defineService({
-    ...{ name: 'mail', version: 1, edition: 2 as const, ...seeingCaller },
+    ...{ name: 'mail', version: 1, edition: 3 as const, ...seeingCaller },
     tables: {
       mail: { key: { folder: z.string(), n: z.int() } },
       rights: { key: { user: z.string(), folder: z.string() } },

@@ -16,7 +16,7 @@ const count = (db: Database): number => db.all('SELECT id FROM rows').length;
 const service = defineService({
   name: 'load',
   version: 1,
-  edition: 2,
+  edition: 3,
   tables: { rows: { key: { id: z.string() } } },
   queries: {
     slow: {

@@ -19,7 +19,7 @@ const task = list.extend({ id: z.int() });
 const service = defineService({
   name: 'tasks',
   version: 1,
-  edition: 2,
+  edition: 3,
   tables: {
     tasks: {
       key: { id: z.int() },

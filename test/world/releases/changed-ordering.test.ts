@@ -9,9 +9,9 @@ import { startWorld, type World } from '../world.js';
 
 type Kind = 'causal' | 'forced' | 'call';
 
-const stock = (kind: Kind, version = 1, edition: 2 | 3 = 3): Service =>
+const stock = (kind: Kind, version = 1): Service =>
   defineService({
-    ...{ name: 'stock', edition, version, migrations: version === 2 ? { 2: '' } : {} },
+    ...{ name: 'stock', edition: 3, version, migrations: version === 2 ? { 2: '' } : {} },
     tables: { stock: { key: { item: z.string() }, counters: ['count'] } },
     queries: {},
     updates: {
@@ -61,16 +61,14 @@ describe('a release that changes the ordering of an update', function () {
     expect(new Set(world.sites.map((site) => site.stateHash())).size).to.equal(1);
   }
 
-  for (const [before, after, edition] of [
-    ['causal', 'forced', 3],
-    ['call', 'forced', 3],
-    ['forced', 'call', 3],
-    ['causal', 'forced', 2],
-    ['forced', 'causal', 2],
+  for (const [before, after] of [
+    ['causal', 'forced'],
+    ['call', 'forced'],
+    ['forced', 'call'],
   ] as const)
-    it(`logs nothing of a front end that is ahead, from ${before} to ${after} in edition ${edition}`, async () => {
-      world = await startWorld({ service: stock(before, 1, edition), replicas: 3, frontends: 1 });
-      const next = stock(after, 2, edition);
+    it(`logs nothing of a front end that is ahead, from ${before} to ${after}`, async () => {
+      world = await startWorld({ service: stock(before, 1), replicas: 3, frontends: 1 });
+      const next = stock(after, 2);
       await release(next, 'fe-1');
       const update = await prepare('fe-1');
       expect(await send('fe-1', update)).to.match(

@@ -11,7 +11,7 @@ import { between, cut, expectRest, type Link, mend } from '../crowd.js';
 import { World } from '../world.js';
 
 interface Build {
-  readonly edition?: 2 | 3;
+  readonly logs?: 'writes' | 'call';
   readonly version?: 1 | 2;
   readonly ordering?: 'causal' | 'forced';
   readonly operation?: string;
@@ -25,7 +25,7 @@ const refuseGin = (_: unknown, { item }: { item?: string | undefined }) =>
   item === 'gin' ? refuse('no gin') : undefined;
 
 const till = ({
-  edition = 2,
+  logs = 'writes',
   version = 1,
   ordering = 'causal',
   operation = 'sell',
@@ -35,7 +35,7 @@ const till = ({
   hasCheck = true,
 }: Build): Service =>
   defineService({
-    ...{ name: 'till', version, edition, migrations: version === 2 ? { 2: '' } : {} },
+    ...{ name: 'till', version, edition: 3, migrations: version === 2 ? { 2: '' } : {} },
     tables: {
       totals: {
         key: { item: z.string() },
@@ -57,6 +57,7 @@ const till = ({
     updates: {
       [operation]: {
         ...{ about: '', ordering: ordering as 'causal', args: z.object({ item }) },
+        ...(ordering === 'causal' && { logs }),
         ...(hasCheck && { check: refuseGin }),
         apply(db, { item = 'none' }, { user }) {
           if (item === 'gin' || item === 'bug') throw new Error('a bug');
@@ -114,10 +115,10 @@ describe('a call during a release', function () {
     expect(value).to.deep.equal(wanted);
   }
 
-  for (const edition of [2, 3] as const) {
-    it(`is logged and checked as its front end has parsed it, in edition ${edition}`, async () => {
-      await begin({ edition });
-      await release({ edition, item: z.string().trim() }, 'rm-1 fe-1');
+  for (const logs of ['writes', 'call'] as const) {
+    it(`is logged and checked as its front end has parsed it, with logs: ${logs}`, async () => {
+      await begin({ logs });
+      await release({ logs, item: z.string().trim() }, 'rm-1 fe-1');
       for (let round = 0; round < 3; round++) {
         expect(await sell('fe-1', 'gin ')).to.include({ code: 'REFUSED', message: 'no gin' });
         await sell('fe-1', 'tea ');
@@ -127,13 +128,13 @@ describe('a call during a release', function () {
     });
 
     for (const ordering of ['causal', 'forced'] as const) {
-      it(`succeeds in a retry after a release has ended its ${ordering} ordering, in edition ${edition}`, async () => {
-        await begin({ edition, ordering, hasCheck: false });
+      it(`succeeds in a retry after a release has ended its ${ordering} ordering, with logs: ${logs}`, async () => {
+        await begin({ logs, ordering, hasCheck: false });
         const client = await clientAt('fe-1');
         const job = await world.until(client.prepare('sell', { item: 'tea' }));
         const { result } = await world.until(client.send(job));
         const other = ordering === 'causal' ? 'forced' : 'causal';
-        await release({ edition, ordering: other, version: 2, hasCheck: false });
+        await release({ logs, ordering: other, version: 2, hasCheck: false });
         // A minute after the release, a front end no longer seeks first attempts by itself.
         for (const ms of [0, 61_000]) {
           await world.run(ms);
@@ -142,8 +143,8 @@ describe('a call during a release', function () {
         await expectTotals('tea,100');
       });
 
-      it(`is recognised in a retry through any build, if ${ordering} in edition ${edition}`, async () => {
-        await begin({ edition, ordering, item: z.string().trim() });
+      it(`is recognised in a retry through any build, if ${ordering}, with logs: ${logs}`, async () => {
+        await begin({ logs, ordering, item: z.string().trim() });
         const client = await clientAt('fe-1');
         const job = await world.until(client.prepare('sell', { item: 'tea ' }));
         const { result } = await world.until(client.send(job));
@@ -153,7 +154,7 @@ describe('a call during a release', function () {
           [{ item: z.string().max(2) }],
           [{ version: 2, operation: 'vend' }],
         ] as [Build, string?][]) {
-          await release({ edition, ordering, ...change }, names);
+          await release({ logs, ordering, ...change }, names);
           const other = await clientAt('fe-1');
           expect(await outcomeOf(other.send(job))).to.include({ result });
           const answer = await world.until(post('fe-1', job));
@@ -167,14 +168,14 @@ describe('a call during a release', function () {
     }
   }
 
+  const call = { logs: 'call' } as const;
   const trimming = { item: z.string().trim() };
   for (const [what, before, after] of [
-    ['edition 2', {}, trimming],
-    ['edition 2, if the new build has no transform', trimming, {}],
-    ['edition 3', { edition: 3 }, { edition: 3, ...trimming }],
-    ['the adoption', {}, { edition: 3, version: 2, ...trimming }],
+    ['for a logged call', call, { ...call, ...trimming }],
+    ['for a logged call whose new build has no transform', { ...call, ...trimming }, call],
+    ['for recorded writes', {}, trimming],
   ] as [string, Build, Build][]) {
-    it(`takes effect once if the last old front end dies minutes after the other restarts, in ${what}`, async () => {
+    it(`takes effect once if the last old front end dies minutes after the other restarts, ${what}`, async () => {
       // A check would find the first attempt by itself.
       await begin({ ...before, hasCheck: false }, { replicas: 5 });
       await release({ ...after, hasCheck: false }, 'rm-1 rm-2 rm-3 rm-4 rm-5 fe-2');
@@ -222,14 +223,14 @@ describe('a call during a release', function () {
   }
 
   it('gets the default of one member through an older front end', async () => {
-    await begin({ item: z.string().optional() });
-    await release({ item: z.string().default('tea') }, 'rm-2');
+    await begin({ ...call, item: z.string().optional() });
+    await release({ ...call, item: z.string().default('tea') }, 'rm-2');
     for (const frontend of ['fe-1', 'fe-2', 'fe-3']) await sell(frontend);
     await expectTotals('tea,300');
   });
 
   it('is refused before it is logged, if a recorded apply throws', async () => {
-    await begin({ edition: 3 });
+    await begin({});
     const message = 'sell failed: a bug';
     expect(await sell('fe-1', 'bug')).to.include({ code: 'REFUSED', message, definite: true });
     const { members } = await world.until((await clientAt('fe-1')).status());
@@ -237,25 +238,12 @@ describe('a call during a release', function () {
   });
 
   it('moves to an older front end while some member requires a column that it omits', async () => {
-    await begin({ edition: 3, seller: 'required' });
-    const next = { edition: 3, version: 2, seller: 'optional', price: 1 } as const;
+    await begin({ seller: 'required' });
+    const next = { version: 2, seller: 'optional', price: 1 } as const;
     await release(next, 'rm-1 fe-1 rm-2 fe-2');
     expect(await sell('fe-1', 'tea')).to.include({ copies: 2 });
     await release(next, 'rm-3');
     await sell('fe-1', 'tea');
     await expectTotals('tea,101');
-  });
-
-  it('is recorded as soon as the last replica has adopted edition 3', async () => {
-    await begin({});
-    const adopted = { edition: 3, version: 2 } as const;
-    await release(adopted, 'rm-1 fe-1 rm-2 fe-2 fe-3');
-    await sell('fe-1', 'tea');
-    const { members } = await world.until((await clientAt('fe-1')).status());
-    expect(members[0]?.recordingWaitsFor).to.deep.equal(['rm-3']);
-    await release(adopted, 'rm-3');
-    await release({ ...adopted, price: 7 }, 'rm-1');
-    await sell('fe-1', 'tea');
-    await expectTotals('tea,200');
   });
 });

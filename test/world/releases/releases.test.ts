@@ -4,22 +4,19 @@ import { expect } from 'chai';
 import { playReleases } from '../../../lab/sim/releases/play-releases.js';
 
 describe('releases of a service', () => {
-  for (const edition of [1, 2, 3] as const) {
-    it(`roll out new transforms, defaults and names in edition ${edition}`, async () => {
-      const releases = [
-        ['trim', 'rename-column'],
-        ['new-default', 'nested-default', 'tighter-bound'],
-      ] as const;
-      const { violations, refusals, outcomes } = await playReleases({
-        seed: 3,
-        edition,
-        releases,
-        forced: edition > 1,
-      });
-      expect([...violations, ...refusals]).to.deep.equal([]);
-      expect(outcomes.filter((outcome) => outcome === 'calls done')).to.have.length.above(20);
+  it('roll out new transforms, defaults and names', async () => {
+    const releases = [
+      ['trim', 'rename-column'],
+      ['new-default', 'nested-default', 'tighter-bound'],
+    ] as const;
+    const { violations, refusals, outcomes } = await playReleases({
+      seed: 3,
+      releases,
+      forced: true,
     });
-  }
+    expect([...violations, ...refusals]).to.deep.equal([]);
+    expect(outcomes.filter((outcome) => outcome === 'calls done')).to.have.length.above(20);
+  });
 
   it('roll out a changed default, a renamed argument and references', async () => {
     const releases = [
@@ -28,7 +25,6 @@ describe('releases of a service', () => {
     ] as const;
     const { violations, refusals } = await playReleases({
       seed: 3,
-      edition: 3,
       releases,
       forced: true,
     });

@@ -1,25 +1,19 @@
-/** Releases that change `schema.forced` or the edition, while earlier builds still run (rules N5 to N7). */
+/** Releases that change `schema.forced`, while earlier builds still run (rules N6 and N7). */
 
 import { expect } from 'chai';
 import { z } from 'zod';
 import { spend } from '../../../lab/sim/hosts/simulated-watchdog.js';
 import { defineService, type Service } from '../../../src/engine/service/define.js';
-import { expectRest } from '../crowd.js';
 import { World } from '../world.js';
 
 const TO_CENTS = 'UPDATE payments SET amount = 100 * amount';
 const INDEX = 'CREATE INDEX by_amount ON payments (amount)';
 
-const bank = ({
-  factor = 1,
-  index = '',
-  migration = null as string | null,
-  edition = 3,
-}): Service =>
+const bank = ({ factor = 1, index = '', migration = null as string | null }): Service =>
   defineService({
     ...{
       name: 'bank',
-      edition: edition as 2 | 3,
+      edition: 3,
       ...(migration !== null && { version: 2, migrations: { 2: migration } }),
     },
     schema: {
@@ -157,15 +151,5 @@ describe('a release with forced SQL', function () {
     expect(await pay({ ms: 3000 }))
       .to.have.property('message')
       .that.includes('2000 ms for a forced update, which applyMs cannot raise');
-  });
-
-  it('replays no call of the adoption after a crash', async () => {
-    await begin(bank({ edition: 2 }));
-    await release(bank({ migration: '' }), 'rm-3');
-    await pay();
-    await release(bank({ migration: '' }), 'rm-2 rm-1');
-    await release(bank({ migration: '', factor: 2 }), 'rm-3 rm-2 rm-1');
-    await expectRest(world, 20_000);
-    expect(await amounts()).to.deep.equal(['5', '5', '5']);
   });
 });

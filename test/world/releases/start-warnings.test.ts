@@ -31,41 +31,36 @@ describe('a start', () => {
     return world.said.filter((line) => /^(warn|error) rm-1:/.test(line)).join('\n');
   }
 
-  for (const operation of ['sell', 'book']) {
-    const [first, dearer] = [
-      tillService(new Build(), 2),
-      tillService(new Build(['price', 'forced-price']), 2),
-    ];
-    const sale = { call: 'a', item: 'tea', seat: 1, size: 1, parcels: [] };
+  const sale = { call: 'a', item: 'tea', seat: 1, size: 1, parcels: [] };
+  const [first, dearer] = [new Build(), new Build(['price'])];
+  const withLoggedSales = (build: Build): Service =>
+    tillService(build, (sell) => ({ ...sell, logs: 'call' }));
 
-    it(`warns if it replays ${operation} with other code`, async () => {
-      await begin(first, operation, sale);
-      expect(await restart(first, 'crash')).to.equal('');
-      expect(await restart(dearer, 'crash')).to.include(
-        `replays 1 of its logged updates (${operation})`,
-      );
-    });
+  it('warns if it replays a logged call with other code', async () => {
+    await begin(withLoggedSales(first), 'sell', sale);
+    expect(await restart(withLoggedSales(first), 'crash')).to.equal('');
+    expect(await restart(withLoggedSales(dearer), 'crash')).to.include(
+      'replays 1 of its logged updates (sell)',
+    );
+  });
 
-    it(`is silent about ${operation} after an orderly stop`, async () => {
-      await begin(first, operation, sale);
-      expect(await restart(dearer)).to.equal('');
-    });
-  }
+  it('is silent about a logged call after an orderly stop', async () => {
+    await begin(withLoggedSales(first), 'sell', sale);
+    expect(await restart(withLoggedSales(dearer))).to.equal('');
+  });
 
   it('is silent about a replay of recorded writes', async () => {
-    const sale = { call: 'a', item: 'tea', seat: 1, size: 1, parcels: [] };
-    await begin(tillService(new Build(), 3), 'sell', sale);
-    expect(await restart(tillService(new Build(['price']), 3), 'crash')).to.equal('');
+    await begin(tillService(first), 'sell', sale);
+    expect(await restart(tillService(dearer), 'crash')).to.equal('');
   });
 
   describe('with a changed object column', () => {
     const people = (
       schema: z.ZodType,
       { table = 'people', column = 'settings', sql = null as string | null } = {},
-      edition: Service['edition'] = 2,
     ): Service =>
       defineService({
-        ...{ name: 'people', edition, queries: {}, version: sql === null ? 1 : 2 },
+        ...{ name: 'people', edition: 3, queries: {}, version: sql === null ? 1 : 2 },
         migrations: sql === null ? {} : { 2: sql },
         tables: { [table]: { key: { user: z.string() }, columns: { [column]: schema } } },
         updates: {
@@ -103,7 +98,7 @@ describe('a start', () => {
         'settings.font accepts fewer',
       ],
       'a new pattern': [z.array(z.string()), z.array(z.email()), 'settings[] accepts fewer'],
-      'a removed field': [theme, theme.omit({ font: true }), 'settings.font is removed'],
+      'a removed field': [theme, theme.omit({ font: true })],
       'an optional field': [theme, theme.extend({ alerts: z.boolean().optional() })],
       'more values': [theme, theme.extend({ theme: z.string().nullable() })],
       'a further variant': [theme, z.union([z.object({ preset: z.int() }), theme])],
@@ -129,8 +124,8 @@ describe('a start', () => {
     }
 
     for (const usesPages of [false, true]) {
-      it(`is refused in edition 3, and leaves its ${usesPages ? 'pages' : 'snapshot'} to the earlier build`, async () => {
-        const earlier = people(theme, {}, 3);
+      it(`is refused, and leaves its ${usesPages ? 'pages' : 'snapshot'} to the earlier build`, async () => {
+        const earlier = people(theme);
         world = await startWorld({
           service: earlier,
           replicas: 1,
@@ -140,22 +135,22 @@ describe('a start', () => {
         const client = await world.client([], { user: 'ann' });
         await world.until(client.update('join', { value: { theme: 'dark' } }));
         for (let attempt = 0; attempt < 2; attempt++)
-          expect(await restart(people(alerts, { sql: '' }, 3)).catch(String)).to.match(
+          expect(await restart(people(alerts, { sql: '' })).catch(String)).to.match(
             /a stored row with no alerts.* the data are unchanged: .*\.optional\(\)/,
           );
         expect(await restart(earlier)).to.equal('');
         const harmless = theme.omit({ font: true }).extend({ alerts: z.boolean().optional() });
-        expect(await restart(people(harmless, { sql: '' }, 3))).to.equal('');
+        expect(await restart(people(harmless, { sql: '' }))).to.equal('');
       });
     }
 
-    it('only warns in edition 3 if no row misfits, or if the replica has run that schema before', async () => {
-      await begin(people(theme, {}, 3));
-      expect(await restart(people(alerts, {}, 3))).to.include('warn rm-1: CHANGED COLUMN');
-      await restart(people(theme, {}, 3));
+    it('only warns if no row misfits, or if the replica has run that schema before', async () => {
+      await begin(people(theme));
+      expect(await restart(people(alerts))).to.include('warn rm-1: CHANGED COLUMN');
+      await restart(people(theme));
       const client = await world.client([], { user: 'ann' });
       await world.until(client.update('join', { value: { theme: 'dark' } }));
-      expect(await restart(people(alerts, {}, 3))).to.match(/^warn .* a stored row with no alerts/);
+      expect(await restart(people(alerts))).to.match(/^warn .* a stored row with no alerts/);
     });
 
     it('follows renames', async () => {
@@ -169,7 +164,9 @@ describe('a start', () => {
 
     it('checks the rows of an earlier release, which has stored no shapes', async () => {
       await begin({ ...people(theme), objectColumns: [] }, 'join', { value: { theme: 'dark' } });
-      expect(await restart(people(alerts, { sql: '' }))).to.include('a stored row with no alerts');
+      expect(await restart(people(alerts, { sql: '' })).catch(String)).to.include(
+        'a stored row with no alerts',
+      );
     });
 
     it('accepts the rows of an earlier release that the same schema has written', async () => {
@@ -180,15 +177,15 @@ describe('a start', () => {
       const schema = z.object({ note, price: z.number().multipleOf(0.01) });
       const value = { price: 123456789.07 };
       await begin({ ...people(schema), objectColumns: [] }, 'join', { value });
-      expect(await restart(people(schema, { sql: '' }, 3))).to.equal('');
+      expect(await restart(people(schema, { sql: '' }))).to.equal('');
     });
 
-    it('accepts a wider built-in format in edition 3, but not another prefix', async () => {
+    it('accepts a wider built-in format, but not another prefix', async () => {
       const column = (offset: boolean, prefix: string) =>
         z.object({ at: z.iso.datetime({ offset }), code: z.string().startsWith(prefix) });
-      await begin(people(column(false, 'a'), {}, 3));
-      expect(await restart(people(column(true, 'a'), {}, 3))).to.equal('');
-      expect(await restart(people(column(true, 'b'), {}, 3)).catch(String)).to.include(
+      await begin(people(column(false, 'a')));
+      expect(await restart(people(column(true, 'a')))).to.equal('');
+      expect(await restart(people(column(true, 'b'))).catch(String)).to.include(
         'settings.code accepts fewer',
       );
     });
@@ -196,9 +193,9 @@ describe('a start', () => {
     it('checks the rows if a removed field returns with another type', async () => {
       await begin(people(theme), 'join', { value: { theme: 'dark', font: 'serif' } });
       await restart(people(theme.omit({ font: true })));
-      expect(await restart(people(theme.extend({ font: z.int().optional() })))).to.include(
-        'this value of font',
-      );
+      expect(
+        await restart(people(theme.extend({ font: z.int().optional() }))).catch(String),
+      ).to.include('this value of font');
     });
   });
 
@@ -206,9 +203,9 @@ describe('a start', () => {
     const COLUMNS = 'id TEXT PRIMARY KEY, mail TEXT, age INTEGER CHECK (age >= 0)';
     const table = (columns = COLUMNS, name = 'people'): string =>
       `CREATE TABLE ${name} (${columns}) WITHOUT ROWID;`;
-    const service = (forced: string, sql?: string): Service =>
+    const service = (causal: string, sql?: string): Service =>
       defineService({
-        ...{ name: 'people', edition: 2, schema: { forced }, queries: {}, updates: {} },
+        ...{ name: 'people', edition: 3, schema: { causal }, queries: {}, updates: {} },
         ...(sql === undefined ? { version: 1 } : { version: 2, migrations: { 2: sql } }),
       });
     const rebuilt = (columns: string): Service =>

@@ -9,6 +9,7 @@ function till(version: number, isExtended: boolean): Service {
   const record = {
     about: 'Records its arguments',
     ordering: 'causal',
+    logs: 'call',
     apply: (db: { run(sql: string, values: string[]): unknown }, args: { id: string }) =>
       void db.run('INSERT INTO sales VALUES (?, ?)', [args.id, JSON.stringify(args)]),
   } as const;
@@ -23,7 +24,7 @@ function till(version: number, isExtended: boolean): Service {
   } as const;
   return defineService({
     name: 'till',
-    edition: 1,
+    edition: 3,
     version,
     migrations: version > 1 ? { 2: '' } : {},
     schema: {

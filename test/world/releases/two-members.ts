@@ -1,4 +1,4 @@
-/** Two members of a service of edition 3, which run any declaration of its tables. */
+/** Two members of a service, which run any declaration of its tables. */
 
 import { z } from 'zod';
 import type { TableDefinitions } from '../../../src/engine/merged/definition.js';

@@ -13,9 +13,10 @@ const LIST = 'SELECT title FROM tasks ORDER BY title';
 const board = defineService({
   name: 'board',
   version: 1,
+  edition: 3,
   schema: {
     causal: 'CREATE TABLE tasks (title TEXT PRIMARY KEY) WITHOUT ROWID',
-    forced: 'CREATE TABLE pings (n INTEGER)',
+    forced: 'CREATE TABLE pings (n INTEGER PRIMARY KEY) WITHOUT ROWID',
   },
   visibleState: [LIST],
   queries: { tasks: { about: 'All tasks', args: z.object({}), run: (db) => db.all(LIST) } },
@@ -23,6 +24,7 @@ const board = defineService({
     add: {
       about: 'Add the only task',
       ordering: 'causal',
+      logs: 'call',
       args: z.object({ title: z.string() }),
       check: (db, { title }) =>
         title === 'forbidden' || db.all(LIST).length > 0 ? refuse('no') : undefined,

@@ -27,6 +27,7 @@ function write(db: Database, table: string, text: string): null {
 const NOTES = defineService({
   name: 'notes',
   version: 1,
+  edition: 3,
   schema: {
     causal: 'CREATE TABLE notes (text TEXT PRIMARY KEY, runs INTEGER) STRICT, WITHOUT ROWID',
     forced: 'CREATE TABLE pins (text TEXT PRIMARY KEY, runs INTEGER) STRICT, WITHOUT ROWID',
@@ -51,6 +52,7 @@ const NOTES = defineService({
     add: {
       about: 'Adds a note',
       ordering: 'causal',
+      logs: 'call',
       args: z.object({ text: z.string() }),
       apply: (db, { text }) => {
         if (text === 'rude') return refuse('not in this tone');
@@ -68,12 +70,14 @@ const NOTES = defineService({
     addFirst: {
       about: 'Has a schema that rejects its own result',
       ordering: 'causal',
+      logs: 'call',
       args: z.object({ text: z.string().transform((text) => text.split(',')) }),
       apply: (db, { text: [first = ''] }) => write(db, 'notes', first),
     },
     addSorted: {
       about: 'Changes its own arguments',
       ordering: 'causal',
+      logs: 'call',
       args: z.object({ words: z.array(z.string()) }),
       apply: (db, { words }) => write(db, 'notes', words.splice(0).sort().join(' ')),
     },

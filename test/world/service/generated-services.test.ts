@@ -14,7 +14,6 @@ import { HearsayError } from '../../../src/base/errors.js';
 import { LIMITS } from '../../../src/base/limits.js';
 import type { Database } from '../../../src/platform/ports/database.js';
 import { refuse } from '../../../src/base/refusal.js';
-import { STANDARD_LIMITS } from '../../../src/base/service-limits.js';
 import type { ApplyContext } from '../../../src/engine/contract/contract.js';
 import { defineService, type Service } from '../../../src/engine/service/define.js';
 import { containLeftovers } from '../../../src/engine/environment/leftovers.js';
@@ -28,6 +27,8 @@ const REPLICAS = ['rm-1', 'rm-2', 'rm-3'];
 const BARCODE = 5_012_345_678_900;
 /** A timely deadline outlasts its call, and has passed when the replicas replay. */
 const DEADLINE_MS = 10_000;
+
+const SKIP = { ifMissing: 'skip' } as const;
 
 let counter = 0;
 
@@ -114,7 +115,6 @@ const keysOf = <Key extends string>(record: Record<Key, unknown>) => Object.keys
 const rarely = fc.constantFrom(false, false, false, false, true);
 
 const aPlan = fc.record({
-  edition: fc.constantFrom(1, 2),
   hasRowid: rarely,
   tag: fc.constantFrom('default', 'default', 'fill', 'fill', 'replace'),
   generator: fc.constantFrom(...keysOf(GENERATORS)),
@@ -175,11 +175,7 @@ function serviceOf(plan: Plan): Service {
       given.call,
     ]);
     const table = `${ordering}_values`;
-    const values = plan[ordering].map((name) => {
-      const value = STATEMENTS[name](db, context, table);
-      // Edition 1 returns the count of an earlier statement, which differs between replicas (docs/reference/sql.md).
-      return name === 'returningCount' && plan.edition === 1 ? null : value;
-    });
+    const values = plan[ordering].map((name) => STATEMENTS[name](db, context, table));
     const readings = plan.readings.map((name) => READINGS[name]());
     const stored = JSON.stringify([given, values, readings]);
     db.run(`INSERT INTO ${table} VALUES (?, ?)`, [context.id, stored]);
@@ -196,8 +192,7 @@ function serviceOf(plan: Plan): Service {
   return defineService({
     name: 'generated',
     version: 1,
-    edition: plan.edition,
-    limits: STANDARD_LIMITS,
+    edition: 3,
     schema: { causal: schemaOf('causal'), forced: schemaOf('forced') },
     tables: {
       items: {
@@ -217,14 +212,15 @@ function serviceOf(plan: Plan): Service {
       causal: {
         ...common,
         ordering: 'causal',
+        logs: 'call',
         apply(db, given, context) {
           const { key, tag, note, due } = given;
           const group = key.charAt(0);
           runSql('causal', db, given, context);
           for (const write of plan.writes) {
             if (write === 'put') db.put('items', { group, key, tag, note, due });
-            else if (write === 'add') db.add('items', { group, key }, { hits: 1 });
-            else if (write === 'patch') db.patch('items', { group, key }, { tag, note, due });
+            else if (write === 'add') db.add('items', { group, key }, { hits: 1 }, SKIP);
+            else if (write === 'patch') db.patch('items', { group, key }, { tag, note, due }, SKIP);
             else if (write === 'removeAll') db.removeAll('items', { group });
             else db.ensure('items', { group, key, tag, note, due });
           }
@@ -244,7 +240,7 @@ function definedBy(plan: Plan): Service | null {
   const writesNote = plan.writes.some((write) => ['put', 'ensure', 'patch'].includes(write));
   const reasons = [
     ...(plan.columnDefault === 'uuid' ? ['made'] : []),
-    ...(plan.hasRowid && plan.edition === 2 ? ['WITHOUT ROWID'] : []),
+    ...(plan.hasRowid ? ['WITHOUT ROWID'] : []),
     ...(writesNote && plan.transformed === 'both' && plan.note !== 'idempotent'
       ? ['items.note']
       : []),
@@ -261,10 +257,8 @@ function definedBy(plan: Plan): Service | null {
 
 /** Whether the manual gives a reason to refuse the call. */
 function mayRefuse(plan: Plan, { ordering, isLate, isUnwanted }: Call): boolean {
-  const forbidden = plan.edition === 1 ? ['now', 'date', 'jsonEach'] : ['now'];
   return (
-    plan.hasRowid ||
-    plan[ordering].some((name) => forbidden.includes(name)) ||
+    plan[ordering].includes('now') ||
     (isLate && plan.refined.length > 0) ||
     (isUnwanted && plan.hasCheck) ||
     (plan.tag === 'replace' && ['uuid', 'counter', 'keptChance'].includes(plan.generator))
@@ -286,6 +280,8 @@ async function send(world: World, plan: Plan, calls: readonly Call[]): Promise<n
       const isRefused =
         error instanceof HearsayError && ['INVALID', 'REFUSED'].includes(error.code);
       if (isRefused && mayRefuse(plan, each)) return [];
+      // The check of a logged call and the trial of a forced update run `apply` at one replica.
+      if (plan.slowAt !== null && /ran longer|exceeded the limit/.test(String(error))) return [];
       throw error;
     }
   });
@@ -312,7 +308,7 @@ function commonRows(world: World, service: Service, acknowledged: readonly numbe
 async function exercise(service: Service, plan: Plan, calls: readonly Call[], seed: number) {
   const world = new World(
     { seed, service, replicas: REPLICAS.length, frontends: 2 },
-    { openDatabase: () => openSqlDatabase({ edition: plan.edition }), settled },
+    { openDatabase: () => openSqlDatabase({ edition: 3 }), settled },
   );
   // Lookups and checks read the machine's clock, which must agree with the simulated one.
   const { now } = Date;

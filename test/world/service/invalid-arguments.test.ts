@@ -11,6 +11,7 @@ const causal = { about: 'Does nothing', ordering: 'causal', args, apply: () => {
 const service = defineService({
   name: 'mail',
   version: 1,
+  edition: 3,
   tables: { sent: { key: { id: z.string() } } },
   queries: { find: { about: 'Finds nothing', args, run: () => null } },
   updates: {

@@ -5,7 +5,6 @@ import type { HearsayError } from '../../../src/base/errors.js';
 import { z } from 'zod';
 import { fillHeap, spend } from '../../../lab/sim/hosts/simulated-watchdog.js';
 import { LIMITS } from '../../../src/base/limits.js';
-import { STANDARD_LIMITS } from '../../../src/base/service-limits.js';
 import type { BackupClient } from '../../../src/client/api.js';
 import { listFailed, resolveFailed } from '../../../src/client/admin/failed-updates.js';
 import type { Database } from '../../../src/platform/ports/database.js';
@@ -46,16 +45,16 @@ const update = <Ordering extends 'causal' | 'forced'>(ordering: Ordering) => ({
 const JOBS = defineService({
   name: 'jobs',
   version: 1,
-  limits: STANDARD_LIMITS,
+  edition: 3,
   schema: {
     causal: 'CREATE TABLE causal (job TEXT PRIMARY KEY, n INTEGER) WITHOUT ROWID',
     forced: 'CREATE TABLE forced (job TEXT PRIMARY KEY, n INTEGER) WITHOUT ROWID',
   },
   queries: { ask: { about: 'Works', args, run: (db, { job }) => work(db, job) } },
   updates: {
-    causal: update('causal'),
+    causal: { ...update('causal'), logs: 'call' },
     forced: update('forced'),
-    checked: { ...update('causal'), check: (db, { job }) => void work(db, job) },
+    checked: { ...update('causal'), logs: 'call', check: (db, { job }) => void work(db, job) },
   },
 });
 
@@ -188,60 +187,62 @@ describe('service code that overruns', () => {
         });
       }
 
-      for (const slow of [['rm-1'], ['rm-2'], ['rm-1', 'rm-2'], ['rm-2', 'rm-3']]) {
-        it(`executes it everywhere if only ${slow.join(' and ')} are slow`, async () => {
-          await start();
-          costOf = (_, replica) => (slow.includes(replica) ? SLOW : 0);
-          expect(await send(ordering, 'job')).to.equal('done');
-          await expectEverywhere(['job 1']);
-          await restartAll();
-          await expectEverywhere(['job 1']);
-          expect(await failed()).to.deep.equal([]);
-        });
-      }
-
-      it('executes it everywhere if it fills the heap of only one replica', async () => {
-        await start();
-        costOf = fillsHeapAt('rm-1');
-        expect(await send(ordering, 'job')).to.equal('done');
-        await expectEverywhere(['job 1']);
-        expect(world.said.join('\n')).to.contain('filled the memory of Node.js');
-      });
-
-      it('keeps it if only its replay fills the heap', async () => {
-        await start(1);
-        expect(await send(ordering, 'job')).to.equal('done');
-        costOf = fillsHeapAt('rm-1');
-        await restartAll();
-        await expectEverywhere(['job 1']);
-        expect(await ask('later')).to.match(/^TOO_LARGE: ask filled the memory/);
-      });
-
-      it('fails it by a majority while a member is down, which agrees on its return', async () => {
+      it('fails it while a member is down, which agrees on its return', async () => {
         await start();
         await world.until(world.crash('rm-3'));
         expect(await send(ordering, 'endless')).to.match(/^REFUSED/);
         await world.until(world.startReplica('rm-3'));
         await expectEverywhere([]);
       });
-
-      it('does not fail it at a slow replica that is alone', async () => {
-        await start();
-        await world.until(world.crash('rm-3'));
-        costOf = (_, replica) => (replica === 'rm-3' ? SLOW : 0);
-        await send(ordering, 'job');
-        await world.until(world.startReplica('rm-3'));
-        while (!runs.includes('job rm-3')) await world.run(1);
-        for (const name of ['rm-1', 'rm-2']) await world.until(world.crash(name));
-        await world.run(120_000);
-        expect(world.replica('rm-3').driver?.waitsFor).to.contain(`(${ordering}), whose apply has`);
-        await restartAll();
-        await expectEverywhere(['job 1']);
-      });
     });
   }
 
-  it('declines a forwarded update whose trial at the quota overruns, and keeps the connection', async () => {
+  describe('in a logged call', () => {
+    for (const slow of [['rm-1'], ['rm-2'], ['rm-1', 'rm-2'], ['rm-2', 'rm-3']]) {
+      it(`executes it everywhere if only ${slow.join(' and ')} are slow`, async () => {
+        await start();
+        costOf = (_, replica) => (slow.includes(replica) ? SLOW : 0);
+        expect(await send('causal', 'job')).to.equal('done');
+        await expectEverywhere(['job 1']);
+        await restartAll();
+        await expectEverywhere(['job 1']);
+        expect(await failed()).to.deep.equal([]);
+      });
+    }
+
+    it('executes it everywhere if it fills the heap of only one replica', async () => {
+      await start();
+      costOf = fillsHeapAt('rm-1');
+      expect(await send('causal', 'job')).to.equal('done');
+      await expectEverywhere(['job 1']);
+      expect(world.said.join('\n')).to.contain('filled the memory of Node.js');
+    });
+
+    it('does not fail it at a slow replica that is alone', async () => {
+      await start();
+      await world.until(world.crash('rm-3'));
+      costOf = (_, replica) => (replica === 'rm-3' ? SLOW : 0);
+      await send('causal', 'job');
+      await world.until(world.startReplica('rm-3'));
+      while (!runs.includes('job rm-3')) await world.run(1);
+      for (const name of ['rm-1', 'rm-2']) await world.until(world.crash(name));
+      await world.run(120_000);
+      expect(world.replica('rm-3').driver?.waitsFor).to.contain('(causal), whose apply has');
+      await restartAll();
+      await expectEverywhere(['job 1']);
+    });
+
+    it('keeps it if only its replay fills the heap', async () => {
+      await start(1);
+      expect(await send('causal', 'job')).to.equal('done');
+      costOf = fillsHeapAt('rm-1');
+      await restartAll();
+      await expectEverywhere(['job 1']);
+      expect(await ask('later')).to.match(/^TOO_LARGE: ask filled the memory/);
+    });
+  });
+
+  it('refuses a forwarded update whose trial overruns at the quota, and keeps the connection', async () => {
     world = new World({
       seed: 1,
       service: JOBS,
@@ -255,7 +256,7 @@ describe('service code that overruns', () => {
     world.network.cut('fe-1', primary, { breakAfterMs: 0 });
     await world.run(100);
     costOf = (_, replica) => (replica === primary ? ENDLESS : 0);
-    expect(await send('forced', 'job')).to.match(/^TOO_LARGE: .*forced of the service ran longer/);
+    expect(await send('forced', 'job')).to.match(/^REFUSED: forced of .* exceeded the limit/);
   });
 
   /** Starts one slow member and a fast learner. */

@@ -1,4 +1,4 @@
-/** The limits that a service declares, the defaults of edition 1, and a cluster whose members differ in them. */
+/** The limits that a service declares, and a cluster whose members differ in them. */
 
 import { expect } from 'chai';
 import { z } from 'zod';
@@ -6,7 +6,6 @@ import { spend } from '../../../lab/sim/hosts/simulated-watchdog.js';
 import type { HearsayError } from '../../../src/base/errors.js';
 import { STANDARD_LIMITS } from '../../../src/base/service-limits.js';
 import type { Client } from '../../../src/client/api.js';
-import { upgradeService } from '../../../src/engine/compat/service.js';
 import { OVERRAN } from '../../../src/compat/stored-errors.js';
 import type { Schemas, ServiceInput } from '../../../src/engine/contract/contract.js';
 import { defineService, type Service } from '../../../src/engine/service/define.js';
@@ -14,9 +13,6 @@ import type { Database } from '../../../src/platform/ports/database.js';
 import { signatureOf } from '../../../src/server/shared/signatures/signature.js';
 import { World } from '../world.js';
 
-const ENDLESS = 2 ** 31;
-/** The signature's digest that 3ff2e899 computes for the service below in edition 2. */
-const RELEASED_DIGEST = '9ff0558873da';
 const args = z.object({ ms: z.int() });
 let runs: string[] = [];
 let slowdown = 1;
@@ -33,6 +29,7 @@ const query = { about: 'Works', args, run: (_: Database, { ms }: { ms: number })
 const update = {
   about: 'Works, and notes how long',
   ordering: 'causal' as const,
+  logs: 'call' as const,
   args,
   apply(db: Database, { ms }: { ms: number }) {
     work(ms);
@@ -44,6 +41,7 @@ const serviceWith = (fields: Partial<ServiceInput<Schemas, Schemas>> = {}): Serv
   defineService({
     name: 'jobs',
     version: 1,
+    edition: 3,
     schema: { causal: 'CREATE TABLE done (ms INTEGER PRIMARY KEY) WITHOUT ROWID' },
     queries: { ask: query },
     updates: { write: update },
@@ -52,9 +50,8 @@ const serviceWith = (fields: Partial<ServiceInput<Schemas, Schemas>> = {}): Serv
 
 describe('the limits of a service', () => {
   describe('in its definition', () => {
-    it('come from the operation, then the service, then the edition', () => {
+    it('come from the operation, then the service, then the defaults', () => {
       const service = serviceWith({
-        edition: 2,
         limits: { queryMs: 500 },
         updates: { write: { ...update, limits: { applyMs: 30_000 } } },
       });
@@ -62,15 +59,6 @@ describe('the limits of a service', () => {
       expect(service.limitsOf('write')).to.include({ queryMs: 500, applyMs: 30_000 });
       expect(service.limitsOf('forget').applyMs).to.equal(8000);
       expect(service.limitsOf('!retry').applyMs).to.equal(30_000);
-    });
-
-    it('follow the edition if an older copy of the package defined the service', () => {
-      for (const edition of [1, 2] as const) {
-        const older = { ...serviceWith({ edition }) };
-        const expected = older.limitsOf('write');
-        Reflect.deleteProperty(older, 'limitsOf');
-        expect(upgradeService(older).limitsOf('write')).to.deep.equal(expected);
-      }
     });
 
     const MISTAKES: Readonly<Record<string, object>> = {
@@ -91,11 +79,10 @@ describe('the limits of a service', () => {
       expect(serviceWith({ limits: { queryMs: 8001 } }).warnings.join()).to.contain('drop their');
     });
 
-    it('leave the signature as earlier releases made it, unless applyMs differs from theirs', () => {
-      const digestWith = (limits: object) =>
-        signatureOf(serviceWith({ edition: 2, limits })).digest;
-      expect(digestWith({ queryMs: 5000, applyMs: 8000 })).to.equal(RELEASED_DIGEST);
-      expect(digestWith({ applyMs: 9000 })).not.to.equal(RELEASED_DIGEST);
+    it('change the signature only if applyMs differs', () => {
+      const digestWith = (limits: object) => signatureOf(serviceWith({ limits })).digest;
+      expect(digestWith({ queryMs: 5000, applyMs: 8000 })).to.equal(digestWith({}));
+      expect(digestWith({ applyMs: 9000 })).not.to.equal(digestWith({}));
     });
   });
 
@@ -151,7 +138,7 @@ describe('the limits of a service', () => {
 
     it('give one query more time at one front end, and keep a third replica free meanwhile', async () => {
       const report = { ...query, limits: { queryMs: 6000 } };
-      await start(serviceWith({ edition: 2, queries: { ask: query, report } }), 3, 2);
+      await start(serviceWith({ queries: { ask: query, report } }), 3, 2);
       const answered = client.query('report', { ms: 5000 }, { timeoutMs: 10_000 });
       await world.run(4500);
       expect(runs).to.have.length(2);
@@ -166,31 +153,16 @@ describe('the limits of a service', () => {
         limits: { applyMs: 15_000, queryMs: 4000 },
         check: () => void work(3000),
       };
-      await start(serviceWith({ edition: 2, updates: { write: update, bulk } }));
+      await start(serviceWith({ updates: { write: update, bulk } }));
       expect(await write(12_000, 'bulk')).to.equal('done');
       await world.run(30_000);
       expect(await write(11_000)).to.match(/^REFUSED: .* exceeded the limit of time or memory/);
       await expectEverywhere([12_000], 1);
     });
 
-    it('let a query of edition 1 run until its timeout, also after a shorter one ran out', async () => {
-      await start(serviceWith());
-      expect(await ask(5000, 3000)).to.match(/^TOO_LARGE: ask ran longer than .* raise timeoutMs$/);
-      expect(await ask(5000, 10_000)).to.equal('done');
-    });
-
-    it('let a long update of edition 1 run once, and still stop an endless one', async () => {
-      await start(serviceWith());
-      await write(20_000);
-      await expectEverywhere([20_000], 0);
-      expect(runs).to.have.length(3);
-      await write(ENDLESS);
-      await expectEverywhere([20_000], 1);
-    });
-
     it('are raised only once every member has the higher limit', async () => {
       const raised = serviceWith({ limits: { applyMs: 120_000 } });
-      await start(serviceWith({ limits: STANDARD_LIMITS }));
+      await start(serviceWith());
       await restart('rm-1', raised);
       await write(100_000);
       await expectEverywhere([], 1);
@@ -200,7 +172,7 @@ describe('the limits of a service', () => {
     });
 
     it('do not fail a logged update in a replay after they were lowered', async () => {
-      await start(serviceWith({ limits: STANDARD_LIMITS }), 1);
+      await start(serviceWith(), 1);
       expect(await write(900)).to.equal('done');
       slowdown = 2;
       const lowered = serviceWith({ limits: { applyMs: 1000 } });

@@ -8,7 +8,7 @@ import { World } from '../world.js';
 
 const service = defineService({
   name: 'tips',
-  edition: 2,
+  edition: 3,
   tables: { tips: { key: { id: z.string() } } },
   queries: {},
   updates: {

@@ -17,6 +17,7 @@ let draws = 0;
 const TILL = defineService({
   name: 'till',
   version: 1,
+  edition: 3,
   schema: {
     causal: 'CREATE TABLE sums (item TEXT PRIMARY KEY, sum INTEGER) STRICT, WITHOUT ROWID',
     forced: 'CREATE TABLE seals (id INTEGER PRIMARY KEY, seal INTEGER) STRICT, WITHOUT ROWID',
@@ -26,6 +27,7 @@ const TILL = defineService({
     sell: {
       about: 'Adds to a sum; "draw" adds another amount at each replica, and "bug" fails',
       ordering: 'causal',
+      logs: 'call',
       args: z.object({ item: z.string(), amount: z.number() }),
       apply: (db, { item, amount }) => {
         db.run(
@@ -50,7 +52,9 @@ const TILL = defineService({
   },
 });
 
-const onPages = (): Promise<StateDatabase> => openPagedDatabase(new MemoryStore());
+const inMemory = (): Promise<StateDatabase> => openSqlDatabase({ edition: 3 });
+const onPages = (): Promise<StateDatabase> =>
+  openPagedDatabase(new MemoryStore(), undefined, undefined, { edition: 3 });
 
 describe('members under steady load', function () {
   this.timeout(30_000);
@@ -107,9 +111,9 @@ describe('members under steady load', function () {
   });
 
   for (const [where, open, distanceMs] of [
-    ['in memory', openSqlDatabase, 0],
+    ['in memory', inMemory, 0],
     ['on pages', onPages, 0],
-    ['with a distant member', openSqlDatabase, 80],
+    ['with a distant member', inMemory, 80],
   ] as const) {
     it(`find equal states equal, and report a difference (${where})`, async () => {
       await start(open, distanceMs);
@@ -123,7 +127,7 @@ describe('members under steady load', function () {
   }
 
   it('go on without a member, and with its next start', async () => {
-    await start(openSqlDatabase);
+    await start(inMemory);
     await world.crash('rm-1');
     await world.run(4000);
     const second = world.replica('rm-2').driver?.figures.comparisons;
@@ -135,7 +139,7 @@ describe('members under steady load', function () {
 
   it('warn and keep serving if a copy cannot be taken', async () => {
     await start(async () =>
-      Object.assign(await openSqlDatabase(), {
+      Object.assign(await inMemory(), {
         copy: () => {
           throw new RangeError('Array buffer allocation failed');
         },

@@ -13,6 +13,7 @@ let draws = 0;
 const NOTES = defineService({
   name: 'notes',
   version: 1,
+  edition: 3,
   schema: { causal: 'CREATE TABLE notes (text TEXT PRIMARY KEY) STRICT, WITHOUT ROWID' },
   visibleState: ['SELECT text FROM notes ORDER BY text'],
   queries: {
@@ -26,6 +27,7 @@ const NOTES = defineService({
     add: {
       about: 'Adds a note; "draw" becomes another text at each replica',
       ordering: 'causal',
+      logs: 'call',
       args: z.object({ text: z.string() }),
       apply: (db, { text }) => {
         db.run('INSERT INTO notes VALUES (?)', [text === 'draw' ? `draw ${draws++}` : text]);
@@ -34,6 +36,7 @@ const NOTES = defineService({
     clear: {
       about: 'Deletes all notes',
       ordering: 'causal',
+      logs: 'call',
       args: z.object({}),
       apply: (db) => void db.run('DELETE FROM notes'),
     },

@@ -25,7 +25,7 @@ function deskOf(version: 1 | 2, id: z.ZodString = z.string()): Service {
   const plain = defineTable({ key: { ticket: z.int(), id } });
   const comments = defineTable({ ...plain, removeBy: [['ticket']] });
   return defineService({
-    ...{ name: 'desk', version, edition: 2, migrations: version === 2 ? { 2: '' } : {} },
+    ...{ name: 'desk', version, edition: 3, migrations: version === 2 ? { 2: '' } : {} },
     tables: { comments: version === 2 ? comments : (plain as typeof comments) },
     queries: {
       ids: {
@@ -36,12 +36,22 @@ function deskOf(version: 1 | 2, id: z.ZodString = z.string()): Service {
     },
     updates: {
       comment: {
-        ...{ about: 'Adds a comment', ordering: 'causal', args: TICKET.extend({ id }) },
+        ...{
+          about: 'Adds a comment',
+          ordering: 'causal',
+          logs: 'call',
+          args: TICKET.extend({ id }),
+        },
         apply: (db, row) => (expectMended(), db.put('comments', row)),
       },
       ...(version === 2 && {
         drop: {
-          ...{ about: 'Removes the comments of a ticket', ordering: 'causal', args: TICKET },
+          ...{
+            about: 'Removes the comments of a ticket',
+            ordering: 'causal',
+            logs: 'call',
+            args: TICKET,
+          },
           apply: (
             db: { removeAll(table: 'comments', prefix: { ticket: number }): void },
             prefix: { ticket: number },

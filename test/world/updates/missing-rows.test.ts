@@ -1,4 +1,4 @@
-/** In edition 3, the cluster refuses the edit of a missing row (rule N9). */
+/** The cluster refuses the edit of a missing row (rule N9). */
 
 import { expect } from 'chai';
 import { z } from 'zod';
@@ -92,7 +92,7 @@ const service = defineService({
   },
 });
 
-describe('the edit of a missing row, in edition 3', function () {
+describe('the edit of a missing row', function () {
   this.timeout(60_000);
   let world: World;
   let ann: Client;

@@ -32,6 +32,7 @@ function settle(db: Database, user: string, town: string, stamp: string): void {
 export const PLACES = defineService({
   name: 'places',
   version: 1,
+  edition: 3,
   schema: {
     causal:
       'CREATE TABLE places (user TEXT PRIMARY KEY, town TEXT, stamp TEXT) STRICT, WITHOUT ROWID',
@@ -52,6 +53,7 @@ export const PLACES = defineService({
     move: defineUpdate({
       about: 'Moves to the town with this code',
       ordering: 'causal',
+      logs: 'call',
       args: CODE,
       lookup,
       apply: (db, { town }, { user, stamp }) => settle(db, user, town, stamp),
@@ -59,6 +61,7 @@ export const PLACES = defineService({
     rename: {
       about: 'Moves to the town with this name',
       ordering: 'causal',
+      logs: 'call',
       administrator: true,
       args: TOWN,
       apply: (db, { town }, { user, stamp }) => settle(db, user, town, stamp),
@@ -66,6 +69,7 @@ export const PLACES = defineService({
     evict: defineUpdate({
       about: 'Moves somebody to the town with this code',
       ordering: 'causal',
+      logs: 'call',
       administrator: true,
       args: CODE,
       lookup,

@@ -1,4 +1,4 @@
-/** The built-in services ship in edition 1, for their released data. The simulator also runs them in later editions. */
+/** A twin of kv on declared tables. So the checkers of kv judge recorded writes too. */
 
 import { z } from 'zod';
 import { STANDARD_LIMITS } from '../../../src/base/service-limits.js';
@@ -9,25 +9,11 @@ import { jsonOf } from '../../../src/services/kv/forms.js';
 import { kv } from '../../../src/services/kv/kv.js';
 import type { WrittenKey } from '../../../src/wire/history/change.js';
 
-export const inEdition2 = (service: Service): Service =>
-  defineService({ ...inputOfService(service), edition: 2 });
-
-/** Returns a service of edition 3 whose causal updates keep their SQL. Only its forced updates are recorded. */
-export function withLoggedCalls(service: Service): Service {
-  const base = inputOfService(service);
-  const updates = Object.entries(base.updates).map(
-    ([name, update]) =>
-      [name, update.ordering === 'causal' ? { ...update, logs: 'call' as const } : update] as const,
-  );
-  return defineService({ ...base, edition: 3, updates: Object.fromEntries(updates) });
-}
-
 const CAUSAL = { ordering: 'causal', anonymous: true } as const;
 
 /** The query `count` reads a sum as two halves. */
 const LOW = 2 ** 32;
 
-/** Returns kv in edition 3, with its queries on merged tables. So the checkers of kv judge recorded writes. */
 export function recordedKv(): Service {
   return defineService({
     name: kv.name,
