@@ -37,24 +37,20 @@ function codecOf(kind) {
     at,
     ...field,
   }));
-  const original = all.filter(({ added }) => !added);
-  const appended = all.filter(({ added }) => added);
+  const original = all.filter(({ since }) => !since);
+  const appended = all.filter(({ since }) => since);
   const required = original.filter(({ isOptional }) => !isOptional);
   const optional = all.filter((field) => !required.includes(field));
-  const encode = ({ key, added }) =>
-    `${added ? `to.version >= ${added.version} && ` : ''}shape.${key}.encode(message.${key}, to)`;
-  const read = ({ key, at, added }) =>
-    added
-      ? `count > ${at} ? shape.${key}.read(from) : ${JSON.stringify(added.fallback)}`
-      : `shape.${key}.read(from)`;
+  const encode = ({ key, since }) =>
+    `${since ? `to.version >= ${since} && ` : ''}shape.${key}.encode(message.${key}, to)`;
+  const read = ({ key, at, since }) =>
+    since ? `count > ${at} ? shape.${key}.read(from) : undefined` : `shape.${key}.read(from)`;
   return [
     `'${kind}': ({ shape }) => ({`,
     'encode: (message, to) => {',
     // `push` would copy the list into a larger one. Newer fields come last, so `pop` removes exactly those.
     `const encoded = [${all.map(encode).join()}];`,
-    ...appended
-      .toReversed()
-      .map(({ added }) => `if (to.version < ${added.version}) encoded.pop();`),
+    ...appended.toReversed().map(({ since }) => `if (to.version < ${since}) encoded.pop();`),
     'return encoded; },',
     'read: (from) => {',
     appended.length === 0

@@ -6,7 +6,7 @@
 import { assert } from '../../src/base/assert.js';
 import type { MemberId, Name, Origin } from '../../src/base/ids.js';
 import { type Random, SeededRandom } from '../../src/base/random.js';
-import { CLUSTER_VERSIONS } from '../../src/compat/capabilities.js';
+import { CLUSTER_VERSIONS } from '../../src/compat/release.js';
 import { isForCore } from '../../src/server/replica/messages.js';
 import type { ReplicaEffect } from '../../src/replica/interface/effects.js';
 import type { LinkId, ReplicaEvent } from '../../src/replica/interface/events.js';

@@ -1,7 +1,7 @@
 /** The identities of replicas and front ends in tests of cores, and the first state of their cluster. */
 
 import type { MemberId, Name, Origin } from '../../src/base/ids.js';
-import { CLUSTER_VERSIONS } from '../../src/compat/capabilities.js';
+import { CLUSTER_VERSIONS } from '../../src/compat/release.js';
 import { NO_FORCED } from '../../src/log/forced-log.js';
 import { founded, type Member } from '../../src/log/membership.js';
 import type { Counterpart } from '../../src/replica/interface/events.js';

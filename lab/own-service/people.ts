@@ -9,7 +9,6 @@ import type { Random } from '../../src/base/random.js';
 import {
   type DoneUpdate,
   type DoneUpdates,
-  drawUpdate,
   type RandomUpdate,
   type UpdateSource,
   type WorkloadNotes,
@@ -75,7 +74,7 @@ export class Person implements Movable {
     while (!isOver()) {
       await world.pause(random.below(thinkMs));
       if (random.chance(1, 3)) await this.#ask();
-      else await this.write(drawUpdate(workload, random, this.done));
+      else await this.write(workload.makeUpdate(random, this.done));
     }
   }
 

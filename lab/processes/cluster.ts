@@ -9,7 +9,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Client, ClientOptions, MemberStatus } from '../../src/client/api.js';
 import { connect } from '../../src/client/connect.js';
-import { CLUSTER_VERSIONS } from '../../src/compat/capabilities.js';
+import { CLUSTER_VERSIONS } from '../../src/compat/release.js';
 import { reservePorts } from './ports.js';
 import { type Credentials, makeCredentials } from './credentials.js';
 import { PartProcess, type PartWatch } from './part-process.js';
@@ -103,9 +103,7 @@ export class ProcessCluster {
     try {
       const frontends = init.isServe === true ? [] : cluster.names('frontend');
       await cluster.start(...cluster.names('replica'), ...frontends);
-      // A cluster that is held at an earlier version never leaves epoch 1.
-      const canForm = init.replicas > 1 && init.replicaWords?.includes('--versions') !== true;
-      if ((init.meet ?? 'members') === 'members' && canForm) await cluster.formed();
+      if ((init.meet ?? 'members') === 'members' && init.replicas > 1) await cluster.formed();
       await cluster.agreed();
       return cluster;
     } catch (error) {

@@ -4,7 +4,6 @@
  */
 
 import { type Random, SeededRandom } from '../../src/base/random.js';
-import { RELEASES } from '../../src/compat/capabilities.js';
 import type { MemoryNetworkInit } from '../network/memory-transport.js';
 import { FAULT_KINDS, type FaultKind } from './faults.js';
 import { BRANCH_FAULTS } from './faults/branches.js';
@@ -48,8 +47,6 @@ export interface Plan {
   readonly gossipIntervalMs: number;
   /** A run reads all the time. With a short value, replicas are lazy anyway (rule A48), which must be safe too. */
   readonly readForMs: number;
-  /** These servers speak only `olderProtocolOf` the plan. */
-  readonly olderHosts: readonly string[];
   readonly snapshotEvery: number;
   /** Records that a log keeps for a member that lacks them; null: as in production. */
   readonly logLimit: number | null;
@@ -162,7 +159,6 @@ export function drawPlan(seed: number): Plan {
     timeoutMs: random.pick([1500, 3000, 6000]),
     gossipIntervalMs: random.pick([200, 1000]),
     readForMs: random.child('laziness').pick([0, 0, 30, 3000]),
-    olderHosts: drawOlderHosts(random.child('older')),
     snapshotEvery: random.pick([5, 30, 50_000]),
     logLimit: members === 'founded' ? random.pick([null, 40, 200]) : null,
     keepsBacklog,
@@ -192,12 +188,6 @@ export function drawPlan(seed: number): Plan {
   return keepsTwoZones(plan) && geography.chance(1, 2) ? { ...plan, minZones: 2 } : plan;
 }
 
-function drawOlderHosts(random: Random): string[] {
-  return random.chance(1, 6) ? someOf(random, ['rm-1', 'rm-2', 'rm-3', 'fe-1'], 2) : [];
-}
-
-export const olderProtocolOf = (_: Plan): number => RELEASES['0.6.0'].protocol;
-
 export const runsBuiltInKv = (plan: Pick<Plan, 'service' | 'hasBuiltInKv'>): boolean =>
   plan.hasBuiltInKv && plan.service === 'kv';
 
@@ -205,9 +195,7 @@ export const runsBuiltInKv = (plan: Pick<Plan, 'service' | 'hasBuiltInKv'>): boo
 export const runsTransactions = ({ hasTransactions, service }: Plan): boolean =>
   hasTransactions && (service === 'kv' || service === 'hungry');
 
-/** An older host reports no keys, so a device would send an edit to the row that has taken its number (rule N12). */
-export const runsShops = (plan: Plan): boolean =>
-  plan.hasShops && runsTransactions(plan) && plan.olderHosts.length === 0;
+export const runsShops = (plan: Plan): boolean => plan.hasShops && runsTransactions(plan);
 
 /** Whether replicas of two zones run whenever the run requires an update to succeed. */
 const keepsTwoZones = ({ sites, healsInTwoSteps, faults }: Plan): boolean =>
@@ -252,10 +240,7 @@ export function describePlan(plan: Plan): string {
   const folders = plan.hasFolders ? ', folders' : '';
   const transactions = runsTransactions(plan) ? `, transactions${folders}` : '';
   const shops = runsShops(plan) ? ', shops' : '';
-  const older = plan.olderHosts
-    .map((name) => `, ${name} with protocol ${olderProtocolOf(plan)}`)
-    .join('');
-  const hosts = `${plan.serves ? ' under serve' : ''}${plan.hasPages ? ' on pages' : ''}${plan.hasReaders ? ' with readers' : ''}${older}`;
+  const hosts = `${plan.serves ? ' under serve' : ''}${plan.hasPages ? ' on pages' : ''}${plan.hasReaders ? ' with readers' : ''}`;
   return (
     `${replicas} replicas (${members})${sites}${branches}, ${frontends} front ends${zones}, ${clients} clients of ${runsBuiltInKv(plan) ? 'the built-in kv' : service}${values}: ` +
     `${workloads.map(({ name }) => name).join(', ')}${plan.hasWatches ? ', watches' : ''}` +

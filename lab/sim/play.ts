@@ -23,14 +23,7 @@ import {
 import { withLosses } from './checks/losses.js';
 import { Ledger } from './offline/ledger.js';
 import { OfflineClients } from './offline/offline-clients.js';
-import {
-  drawPlan,
-  olderProtocolOf,
-  type Plan,
-  runsBuiltInKv,
-  runsShops,
-  runsTransactions,
-} from './plan.js';
+import { drawPlan, type Plan, runsBuiltInKv, runsShops, runsTransactions } from './plan.js';
 import { SimulatedPlayer } from './clients/players.js';
 import { RangeWatches } from './clients/range-watches.js';
 import { HistoryRecorder } from './checks/recorder.js';
@@ -40,7 +33,6 @@ import { loseSite } from './scenarios/site-loss.js';
 import { distanceMs, zoneOf } from './sites.js';
 import { RowHolders } from './rows/row-holders.js';
 import { Shopkeepers } from './rows/shopkeepers.js';
-import { speakingProtocol } from './hosts/tapped-transport.js';
 import { Archivists } from './references/archivists.js';
 import { Tenants } from './clients/tenants.js';
 import { Inspector } from './tickets/inspector.js';
@@ -166,7 +158,6 @@ class Run {
       ...(logLimit === null ? {} : { logLimit }),
       ...(plan.hasLargeValues ? { logBytesLimit: LOG_BYTES_LIMIT } : {}),
     };
-    const olderProtocol = olderProtocolOf(plan);
     this.#plan = plan;
     this.#deviceSqlite = deviceSqlite;
     const storage = new SeededRandom(seed).child('storage');
@@ -179,8 +170,6 @@ class Run {
         ...(plan.hasConsumer ? { keepHistoryMs: KEEP_HISTORY_MS } : {}),
         frontendTurnMs: plan.frontendTurnMs,
         ...{ network, snapshotEvery, tuning, trace, wallStartMs: MIDNIGHT_MS },
-        wrapTransport: (host, transport) =>
-          plan.olderHosts.includes(host) ? speakingProtocol(olderProtocol, transport) : transport,
         hasKey: hasKey || plan.branches > 0,
         ...(outside === undefined ? {} : { outside }),
         ...(sites === null ? {} : { zoneOf: (host) => zoneOf(sites, host), minZones }),
@@ -190,7 +179,6 @@ class Run {
     if (runsBuiltInKv(plan)) this.#world.features.add('built-in kv');
     if (sites !== null) this.#world.network.distanceMs = (from, to) => distanceMs(sites, from, to);
     if (sites !== null) this.#world.features.add('sites');
-    if (plan.olderHosts.length > 0) this.#world.features.add(`protocol ${olderProtocol}`);
     if (minZones === 2) this.#world.features.add('--min-zones');
     if (plan.service === 'boards') this.#world.features.add('merged tables');
     this.#random = new SeededRandom(seed).child('play');

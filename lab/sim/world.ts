@@ -6,7 +6,7 @@
 
 import type { MemberId, Name, SessionId } from '../../src/base/ids.js';
 import { SeededRandom } from '../../src/base/random.js';
-import { CLUSTER_VERSIONS } from '../../src/compat/capabilities.js';
+import { CLUSTER_VERSIONS } from '../../src/compat/release.js';
 import type { WrapTransport } from '../../src/server/process/both-servers.js';
 import { founded, replicasIn } from '../../src/log/membership.js';
 import { SessionClient } from '../../src/client/client.js';

@@ -79,7 +79,7 @@ export const LIMITS = {
   applyBytes: 1024 * 1024 * 1024,
   /** An operation's time. Beyond: logged as slow. */
   slowMs: 250,
-  /** CPU time on the replica's thread, for `hearsay sql` and a query with a declared `queryMs`. Beyond: it starts again in a reader. */
+  /** CPU time on the replica's thread, for a query. Beyond: it starts again in a reader. */
   sliceMs: 200,
   /** Long queries that wait for a reader at one replica. Beyond: OVERLOADED. */
   waitingLongQueries: 1000,
@@ -281,7 +281,7 @@ export const LIMITS = {
    * TOO_LARGE.
    */
   timestampEntries: 2048,
-  /** Streams on a WebSocket, as in released peers. Beyond: closed. */
+  /** Streams on a WebSocket. Beyond: closed. */
   socketLanes: 2048,
   /** Connections that owe their hello, and likewise their TLS handshake. Beyond: the oldest is closed. */
   handshakes: 4096,

@@ -37,7 +37,7 @@ export interface BranchReport extends PeerLag {
   readonly isOutdated: boolean;
   /** Its state differed at the latest comparison. */
   readonly differs: boolean;
-  /** The branch's latest report. Null if none is known, as for a branch of release 0.3.0. */
+  /** The branch's latest report. Null if none is known. */
   readonly health?: BranchHealth | null;
   /** By how many the branch's failed updates exceed the member's. */
   readonly furtherFailures?: number;

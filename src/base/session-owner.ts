@@ -12,10 +12,7 @@ import type { Random } from './random.js';
 /** A user, or null for a session that no client may use. The empty name makes a session without an owner. */
 export type Owner = string | null;
 
-/**
- * Released services may limit the length of an update's id, so this form is no longer than the 21 characters of released
- * sessions. It is one character shorter, so no released session matches it.
- */
+/** A session without an owner has 21 characters, so it never matches. */
 const OWNED = /^[\w-]{11}-[\w-]{8}$/;
 const NONCE_LENGTH = 11;
 const DIGEST_LENGTH = 8;

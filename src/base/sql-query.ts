@@ -47,7 +47,7 @@ export type SqlAnswer = {
   /** Further rows exceeded the limits of an answer. */
   readonly truncated: boolean;
   readonly warnings: readonly string[];
-  /** In the list of tables: the types of each table's columns. Absent from replicas of 0.6.0 or earlier. */
+  /** In the list of tables: the types of each table's columns. */
   readonly types?: readonly (readonly string[])[];
   /** In the list of tables, if any table declares a reference. */
   readonly references?: readonly SqlReference[];

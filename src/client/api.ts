@@ -130,11 +130,8 @@ export interface UpdateResult<Result = unknown> {
    * nothing that depends on one replica's state.
    */
   readonly result: Result;
-  /**
-   * The `id` that `apply` got, which is often the key of a new row. hearsay's client always sets it. It is not
-   * enumerable, so that programs which compare or print whole results keep working.
-   */
-  readonly id?: string;
+  /** The `id` that `apply` got, which is often the key of a new row. */
+  readonly id: string;
   /** Members known to hold the update durably. */
   readonly copies: number;
   readonly timestamp: PlainTimestamp;
@@ -162,7 +159,7 @@ export interface MembersChange {
   readonly message: string;
 }
 
-/** The result of `status`. Its type shows that no member is a branch, so code for release 0.2.0 still handles each role. */
+/** The result of `status`. No member is a branch. */
 export interface ReportedStatus extends ClusterStatus {
   readonly members: readonly (MemberStatus & { readonly role: 'primary' | 'backup' | null })[];
 }

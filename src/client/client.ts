@@ -7,7 +7,6 @@ import type { Inspection } from '../base/inspection.js';
 import { LIMITS } from '../base/limits.js';
 import { NOW } from '../base/operation-description.js';
 import { newSessionId } from '../base/session-owner.js';
-import { mayFollowAt } from '../compat/older-peers.js';
 import type { Scheduler } from '../platform/ports/scheduler.js';
 import type { BatchSource } from '../platform/runtime/change-batches.js';
 import { needsTrimming } from '../timestamp/past.js';
@@ -251,8 +250,7 @@ export class SessionClient implements ConsoleClient, BackupClient {
       hasLookup: unprepared?.hasLookup ?? false,
       onlyGenerates: unprepared?.onlyGenerates ?? false,
       isForced: known?.ordering === 'forced',
-      mayFollow:
-        unprepared?.hasLookup === false && mayFollowAt(this.#connection.frontend, unprepared),
+      mayFollow: unprepared?.hasLookup === false && unprepared.ordering === 'causal',
       stored,
     };
   }

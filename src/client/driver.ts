@@ -8,7 +8,6 @@ import { HearsayError, mayRetryRequest } from '../base/errors.js';
 import type { SessionId } from '../base/ids.js';
 import { withoutSecrets } from '../base/text/secrets.js';
 import { newSessionId } from '../base/session-owner.js';
-import { burstLimitOf } from '../compat/older-peers.js';
 import type { TimerHandle } from '../platform/ports/scheduler.js';
 import { CoreLoop } from '../platform/runtime/core-loop.js';
 import { BatchQuestions } from '../platform/runtime/batch-questions.js';
@@ -19,7 +18,6 @@ import type { ClientOptions, QueryResult, UpdateResult } from './api.js';
 import { checkCall } from './checks.js';
 import { ConnectionEvents } from './events.js';
 import type { ClientComponents } from './frontend-connection.js';
-import { withHiddenId } from './hidden-id.js';
 import { DISCONNECTED, errorOf, Link } from './link.js';
 import type { LoginOptions } from './login.js';
 import type { SessionCall, SessionEffect, SessionEvent } from './session/events.js';
@@ -174,13 +172,13 @@ export class SessionDriver {
     this.#readiness?.end();
     this.events.up(address);
     this.log.connected();
-    this.watched.connected();
+    this.watched.moved();
     const nowMs = this.#loop.nowMs();
     const wayMs = nowMs - this.link.connection.helloAtMs;
     const wallMs = this.#components.scheduler.wallMs();
     const { clockMs } = hello;
     const clock = clockMs === undefined ? {} : { clock: { clockMs, wayMs, wallMs } };
-    this.#loop.handle({ kind: 'connected', ...clock, burstLimit: burstLimitOf(hello), nowMs });
+    this.#loop.handle({ kind: 'connected', ...clock, nowMs });
   }
 
   #onMessage(message: FrontendToClient): void {
@@ -204,8 +202,6 @@ export class SessionDriver {
       }
       case 'answer-changed':
         return this.watched.changed(message.id);
-      case 'moved':
-        return this.watched.moved();
       case 'events':
         return this.log.tell(message.events);
       // The link handles these.
@@ -228,9 +224,9 @@ export class SessionDriver {
         return this.link.connection.send(effect.message);
       case 'updated': {
         const { result, copies, timestamp, repeated } = effect.message;
-        const done = { result, copies, timestamp: timestamp.toJSON() };
+        const done = { id: effect.id, result, copies, timestamp: timestamp.toJSON() };
         const reply = repeated === true ? { ...done, repeated } : done;
-        return void this.#calls.end(effect.call, withHiddenId(reply, effect.id));
+        return void this.#calls.end(effect.call, reply);
       }
       case 'answered': {
         const { value, guarantee, timestamp, digest, difference } = effect.message;

@@ -133,15 +133,10 @@ export class Engine<Db extends StateDatabase = StateDatabase> {
   }
 
   /** Returns the outcomes of the first forced updates, and leaves the state as it is (rule N6). Supervises itself. */
-  tryForced(
-    bodies: readonly UpdateBody[],
-    latest: Stamp,
-    isTimeUp: () => boolean,
-    sharesTexts = false,
-  ): Tried[] {
+  tryForced(bodies: readonly UpdateBody[], latest: Stamp, isTimeUp: () => boolean): Tried[] {
     const { service, database, supervisor } = this;
     return tryForced(
-      { service, database, supervisor, sharesTexts, bodies: this.bodies, problems: this.#problems },
+      { service, database, supervisor, bodies: this.bodies, problems: this.#problems },
       bodies,
       latest,
       isTimeUp,

@@ -216,7 +216,7 @@ export class HeldFiles {
     return this.#putMakingRoom({ ...this.#cached(each, clusterId), isKept: true }, blob);
   }
 
-  /** Never rejects. A part has a name that 0.6.0 treats as a damaged cached file. */
+  /** Never rejects. */
   cachePart(each: ScopedFile, offset: number, blob: Blob, clusterId: string | null): Promise<void> {
     const held = this.#cached(each, clusterId);
     const name = held.name.replace('-', `-${offset}-`);

@@ -293,7 +293,7 @@ export class StoreFiles {
     this.#host.onStatus();
   }
 
-  /** A branch answers no fresh query by default, so its word counts. A replica of an earlier release rejects the question. */
+  /** A branch answers no fresh query by default, so its word counts. A service without file columns rejects the question. */
   async #askRows<Item>(args: Arguments): Promise<readonly Item[] | null> {
     const { journal, options, awaitsLossCheck } = this.#host.context;
     if (!this.#connect() || this.#link === null || awaitsLossCheck()) return null;

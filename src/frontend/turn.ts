@@ -160,7 +160,7 @@ export function noteDeclined(
 export function refuseIfAllDid(turn: Turn, pending: PendingUpdate | PendingForced): void {
   if (pending.unknown || pending.outstanding.size > 0) return;
   const refusals = [...pending.declined.values()];
-  // An older replica may call an update invalid that only waits for an upgrade.
+  // An older build may call an update invalid that only waits for an upgrade.
   const first =
     refusals.find(({ code }) => code === 'VERSION') ??
     refusals.find(({ code }) => !ERROR_CODES[code].retriable);

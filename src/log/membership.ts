@@ -41,7 +41,7 @@ export interface Configuration {
 /** An identity that was retired while it was silent, and whose updates the cluster awaits (rule D10). */
 export interface Absence {
   readonly id: MemberId;
-  /** Earlier releases end the absence at this time. This release only distinguishes `SESSIONS_CONTINUE`. */
+  /** Only `SESSIONS_CONTINUE` differs from the other values, except in a refill (rule L6). */
   readonly untilMs: number;
 }
 

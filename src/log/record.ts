@@ -48,9 +48,9 @@ export interface TrialTerms {
   readonly isAfterRead?: boolean | undefined;
   /** The `codeDigest` of the front end that has parsed the arguments, if its schema runs code (rule N16). */
   readonly parsedBy?: string | undefined;
-  /** The caller's own arguments, unless they equal the body's. The first replica adds this, if it is later than 0.6.0 (rule N16). */
+  /** The caller's own arguments, unless they equal the body's. The first replica adds this (rule N16). */
   readonly sent?: { readonly args?: UpdateBody['args'] | undefined } | undefined;
-  /** Absent if the front end is of 0.7.0 or earlier (rule N16). */
+  /** What the front end's build makes of omitted arguments (rule N16). */
   readonly defaults?: FrontendDefaults | undefined;
   /** The caller's declared claims as JSON, for the primary's own rule (rule N16). */
   readonly claims?: string | undefined;

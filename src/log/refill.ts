@@ -26,9 +26,6 @@ import {
 
 const RESTORED = 'restored';
 
-/** Every branch that can refill runs this cluster version. */
-const OLDEST_REFILL_VERSION = 6;
-
 /** The absence that stands for the branches which joined after the backup. The horizon has stood still while it lasts. */
 export const OTHER_BRANCHES = memberIdOf('other-branches' as Name, RESTORED);
 
@@ -98,7 +95,6 @@ export function refilled(
   const others = { id: OTHER_BRANCHES, untilMs: Math.floor(wallMs) + LIMITS.refillMs };
   const absent = [...(after.configuration.absent ?? []), others];
   // The branches may run nothing newer than the backup's version.
-  const wanted = Math.max(after.configuration.version, OLDEST_REFILL_VERSION);
-  const version = Math.min(first.configuration.version, wanted);
+  const version = Math.min(first.configuration.version, after.configuration.version);
   return { ...after, configuration: { ...first.configuration, version, absent } };
 }

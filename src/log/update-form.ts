@@ -1,6 +1,6 @@
 /**
  * Names the forms that an update has between its front end and the engine. Messages and logs store a form as optional
- * fields, which earlier releases read. Only this file and the codec test those fields.
+ * fields. Only this file and the codec test those fields.
  */
 
 import { unreachable } from '../base/assert.js';

@@ -199,12 +199,9 @@ export interface StoreStatus<Known extends Operations = AnyOperations> {
   readonly waiting: readonly WaitingUpdate<Known>[];
   /** The refused and unknown updates, until the application dismisses or retries them. */
   readonly failed: readonly FailedUpdate<Known>[];
-  /**
-   * The losses that `failed` cannot list, until the application dismisses them or calls `erase`. A store always sets this
-   * list. It is optional so that a status written for 0.2.0, such as an initial value, compiles.
-   */
-  readonly lost?: readonly LostUpdates[];
-  /** With the option `device`: the connected cluster runs a later version of the service than this page. */
+  /** The losses that `failed` cannot list, until the application dismisses them or calls `erase`. */
+  readonly lost: readonly LostUpdates[];
+  /** The page needs a reload: a front end rejects its release of hearsay, or, with `device`, the cluster runs a later version of the service. */
   readonly isOutdated?: boolean;
   /** Present with the option `files`. */
   readonly files?: FilesStatus;

@@ -6,7 +6,7 @@ import { LIMITS } from '../base/limits.js';
 import { type HeldAnswer, heldAfter, NOTHING_HELD } from '../client/held-answer.js';
 import { errorOf } from '../client/link.js';
 import type { TimerHandle } from '../platform/ports/scheduler.js';
-import { POLL_MS, QueryPace } from '../platform/runtime/query-pace.js';
+import { QueryPace } from '../platform/runtime/query-pace.js';
 import type { Answered, Arguments, ClientQuery, Failed } from '../wire/messages.js';
 import { isConnected, ownAnswer, seenIn, type TabContext } from './context.js';
 import { keysInAllVersions } from './converted-answers.js';
@@ -28,6 +28,9 @@ const BACKLOG_UPDATES = 16;
 
 /** The requests for scopes that a tab has open at once. The others wait, so that updates find room. */
 const ASKING_SCOPES = 256;
+
+/** The pause before a tab asks again for an answer whose change no front end would announce. */
+export const POLL_MS = 5000;
 
 /** A scope beyond `watchedScopes` is asked for this often. */
 const SCOPE_POLL_MS = 60_000;
@@ -275,7 +278,7 @@ export class Watch {
       this.#held = logged?.digest === digest ? logged : held;
       if (cached === true) this.#reply = { connection, atMs, settled, digest, error: null };
       else if (cached !== false) fail(cached);
-      // Replicas of earlier releases give no usable answer while an update is open.
+      // An answer that says nothing about the open updates would be no better if asked for again at once.
       else if ((seeks.length === 0 ? reply.includes : reply.found) === undefined) this.#askLater();
       else this.#isStale = true;
     }

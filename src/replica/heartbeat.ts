@@ -68,7 +68,7 @@ export function sendHeartbeat(turn: ReplicaTurn, link: LinkId): void {
   if (peer !== undefined) peer.branchLink.heartbeatAtMs = turn.nowMs;
   send(turn, link, heartbeat);
   const latest = stampToExceed(state);
-  if (state.stampHearers.has(link)) send(turn, link, { kind: 'applied', latest });
+  if (state.frontends.has(link)) send(turn, link, { kind: 'applied', latest });
 }
 
 export function heartbeatAll(turn: ReplicaTurn): void {

@@ -33,14 +33,12 @@ export function onLinkUp(
 ): void {
   const { state } = turn;
   if (counterpart.role === 'frontend') {
-    const { name, address, stamps } = counterpart;
+    const { name, address } = counterpart;
     state.frontends.set(link, {
       name,
       address,
       ...(counterpart.isAtBranch === true && { isAtBranch: true }),
     });
-    if (stamps === true) state.stampHearers.add(link);
-    if (counterpart.staysInFirstEpoch === true) state.forming.outdatedFrontends.set(link, name);
     state.telling.frontendChanges++;
     // Send the clock and the greatest stamp first. The front end sends updates once it has the configuration.
     sendHeartbeat(turn, link);
@@ -113,9 +111,7 @@ export function onLinkDown(turn: ReplicaTurn, link: LinkId): void {
   dropOperatorsOf(turn, link);
   state.lastHeartbeats.delete(link);
   state.forming.peers.delete(link);
-  state.forming.outdatedFrontends.delete(link);
   if (state.frontends.delete(link)) {
-    state.stampHearers.delete(link);
     state.telling.frontendChanges++;
     return dropWaitingOf(turn, link);
   }

@@ -2,7 +2,6 @@
 
 import { type ForcedEntry, ForcedLog, type KeptOrder } from '../log/forced-log.js';
 import type { Configuration, KeptMembership } from '../log/membership.js';
-import type { KeptResults } from '../log/results-table.js';
 import { causalPart } from '../timestamp/vector-timestamp.js';
 import { compactableUpdates, releasedUpdates } from './gossip/compaction.js';
 import { releasedEntries } from './order/committed.js';
@@ -63,12 +62,11 @@ export function snapshotForJoiner(state: ReplicaState): SnapshotState {
   };
 }
 
-/** Omits absences (rule D10), seals (D11), branches (K1) and bodies. A restore discards them, and earlier builds may not decode them. */
+/** Omits absences (rule D10), seals (D11), branches (K1) and bodies, because a restore discards them. */
 export function snapshotForBackup(state: ReplicaState): SnapshotState {
-  const { membership, forced, log, results, ...rest } = snapshotForJoiner(state);
+  const { membership, forced, log, ...rest } = snapshotForJoiner(state);
   return {
     ...rest,
-    results: withoutSentDigests(results),
     log: { ...log, bodies: [] },
     membership: membership && {
       ...withoutSeals(membership),
@@ -78,17 +76,6 @@ export function snapshotForBackup(state: ReplicaState): SnapshotState {
     forced: forced && { ...forced, entries: forced.entries.map(entryForBackup) },
   };
 }
-
-/** The commands of 0.5.0 cannot read these. After a restore, the body's digest still identifies a retry. */
-const withoutSentDigests = ({ latest, sessions }: KeptResults): KeptResults => ({
-  latest,
-  sessions: sessions.map(([session, stamp, executed, results]) => [
-    session,
-    stamp,
-    executed,
-    results.map(([n, digest, outcome, timestamp]) => [n, digest, outcome, timestamp]),
-  ]),
-});
 
 function withoutSeals(membership: KeptMembership): KeptMembership {
   const { seals: _, droppedAt: __, ...rest } = membership;

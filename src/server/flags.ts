@@ -42,7 +42,6 @@ export const DEFAULT_ADMINISTRATOR = 'admin';
 
 const HOUR_MS = 3_600_000;
 const TEN_YEARS_MS = 10 * 365 * 24 * HOUR_MS;
-const VERSION_MAX = 1000;
 
 export const serviceName: ValueType<string> = { ...text, suggestions: [...services.keys()] };
 
@@ -63,15 +62,6 @@ const member: ValueType<Address> = {
 
 const members = listOf(member, ({ name, address }) => [name, address]);
 const addresses = listOf(replicaAddress, (each) => [each]);
-
-const versionRange: ValueType<readonly [number, number]> = {
-  parse(typed, label) {
-    const [low = '', high = low, ...surplus] = typed.split(',');
-    if (surplus.length > 0) throw wrongValue(label, 'LOW,HIGH', typed);
-    const lowest = wholeNumber(1, VERSION_MAX).parse(low, `the lowest of ${label}`);
-    return [lowest, wholeNumber(lowest, VERSION_MAX).parse(high, `the highest of ${label}`)];
-  },
-};
 
 /** Like psql, accepts several hosts or none. */
 function isPostgresUrl(typed: string): boolean {
@@ -321,11 +311,6 @@ export const REPLICA_FLAGS = {
   ).default(1000),
   ...SECURITY,
   ...DIAGNOSTICS,
-  versions: flag(
-    '--versions LOW,HIGH',
-    'for upgrade tests: support only these cluster versions',
-    versionRange,
-  ),
 };
 
 export const FRONTEND_FLAGS = {

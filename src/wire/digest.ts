@@ -35,7 +35,7 @@ type Call = Omit<UpdateBody, 'digest'>;
 export const callDigest = ({ operation, args, user, stamp, session }: Call): string =>
   bodyDigest(operation, args, user, stamp, session);
 
-/** Completes a body with its digest. A body without `sent` and `writes` has the form of earlier releases. */
+/** Completes a body with its digest. */
 export function bodyFrom(
   { session, n, stamp, operation, user }: Omit<Call, 'args'>,
   args: Arguments,

@@ -12,8 +12,8 @@ export type ForcedMigration = {
   /** The `schema.forced` that the statements must produce. */
   readonly schema: string;
   readonly enforcesForeignKeys: boolean;
-  /** From cluster version 8: the indexes that exist when the first statement runs. Such an entry may also have no `statements`, and then only sets the indexes of `schema`. */
+  /** The indexes that exist when the first statement runs. Such an entry may also have no `statements`, and then only sets the indexes of `schema`. */
   readonly indexes?: string;
-  /** A digest of the whole migration, for each version in `statements`. Release 0.6.0 omits and ignores it, and its entries block no earlier primary. */
+  /** A digest of the whole migration, for each version in `statements`. A stored entry may lack it, and then blocks no earlier primary. */
   readonly texts?: Readonly<Record<string, string>>;
 };

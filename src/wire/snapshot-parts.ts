@@ -80,7 +80,7 @@ const withCredentials = fields<KeptMembership>({
   credentials: since(8, optional(list(fields(CREDENTIAL)))),
 });
 
-/** Omits empty `seals`, `droppedAt` and `credentials`, because older replicas read snapshots too. */
+/** Omits empty `seals`, `droppedAt` and `credentials`. */
 const membership = nullable<KeptMembership>({
   encode(value, to) {
     if (value.credentials !== undefined) return withCredentials.encode(value, to);

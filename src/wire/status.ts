@@ -8,11 +8,11 @@ type PlainTimestamp = Readonly<Record<string, number>>;
 
 /** The versions of a process. They are absent if no reachable process knows them. */
 export interface ProcessVersions {
-  /** The version of hearsay, or null if it is unknown. A front end of version 0.1.0 may omit it. */
+  /** The version of hearsay, or null if it is unknown. */
   readonly hearsayVersion?: string | null;
   /** The `version` of the service. A member that cannot be reached shows what it ran last. */
   readonly serviceVersion?: number;
-  /** Differs if the service's version, edition, operations or arguments differ. Null for an earlier release. */
+  /** Differs if the service's version, operations or arguments differ. */
   readonly serviceDigest?: string | null;
   /** The highest protocol version that the process speaks. */
   readonly protocol?: number | null;
@@ -41,13 +41,13 @@ export interface MemberStatus extends ProcessVersions {
   readonly logRecords: number | null;
   /** Records that some member holds and this member lacks. */
   readonly lagRecords: number | null;
-  /** How far each other member is behind this member. Absent if the member is unreachable or runs an older release. */
+  /** How far each other member is behind this member. Absent if the member is unreachable. */
   readonly peerLags?: readonly PeerLag[];
   /** The updates that this member keeps on disk for other members. Absent in the same cases. */
   readonly backlog?: { readonly bytes: number; readonly isDamaged: boolean };
   /** Causal updates whose `apply` failed at this member, and that wait for a retry or a discard. */
   readonly failedUpdates?: number | null;
-  /** Absent if the member is unreachable or runs an older release. */
+  /** Absent if the member is unreachable. */
   readonly secondBodies?: SecondBodiesReport;
   /** The values that this member keeps for another build of the service. Null or absent if there are none. */
   readonly spare?: SpareReport | null;
@@ -98,7 +98,7 @@ export interface MemberStatus extends ProcessVersions {
   readonly waitsFor: string | null;
   /**
    * Members that had another state after the same updates, at the latest comparison. This field and the
-   * following ones are absent if the member cannot be reached or runs an older release.
+   * following ones are absent if the member cannot be reached.
    */
   readonly differsFrom?: readonly string[];
   /** For some of those members, the possible causes: another build, time zone or locale. */
@@ -147,13 +147,9 @@ export interface StoppedQuery extends LongQueryStatus {
   readonly user: string;
 }
 
-/** Fields that the first releases do not report. The front end fills them with null. */
-type LaterField = 'epoch' | 'waitsFor';
-
-/** What a replica of any release reports. The front end adds the lag, the zone and its own round trip. */
+/** What a replica reports. The front end adds the lag, the zone and its own round trip. */
 export interface MemberReport
-  extends Omit<MemberStatus, LaterField | 'lagRecords' | 'connectedTo' | 'zone' | 'roundTripMs'>,
-    Partial<Pick<MemberStatus, LaterField>> {
+  extends Omit<MemberStatus, 'lagRecords' | 'connectedTo' | 'zone' | 'roundTripMs'> {
   /** The voting members, as this replica knows them. */
   readonly members?: readonly (MemberAddress & { readonly id: string | null })[];
   readonly clusterVersion?: number;
@@ -209,7 +205,7 @@ export interface FilesReport {
   readonly missing: number;
   /** Damaged files that the replica has found since its start. */
   readonly damaged: number;
-  /** Requests to the object store that have failed since the start. Release 0.6.0 does not report them. */
+  /** Requests to the object store that have failed since the start. */
   readonly storeFailures?: number;
   /** The member has not yet asked the other members for all missing files. */
   readonly isCopying: boolean;

@@ -22,8 +22,7 @@ const ended = (effects: readonly SessionEffect[]): number[] =>
 describe('a burst (A27)', () => {
   let session: TestSession;
   let effects: SessionEffect[];
-  const connect = (burstLimit: number = LIMITS.burstUpdates) =>
-    session.step({ kind: 'connected', burstLimit });
+  const connect = () => session.step({ kind: 'connected' });
 
   beforeEach(() => {
     session = new TestSession({}, false);
@@ -115,14 +114,6 @@ describe('a burst (A27)', () => {
     expect(
       failures(later).map(({ call, error }) => [call, error.code, error.definite]),
     ).to.deep.equal([[4, 'TIMEOUT', true]]);
-  });
-
-  it('goes one at a time to a front end of an earlier release', () => {
-    session.disconnected();
-    const first = sentUpdate(connect(1));
-    expect(sent([...session.update(4, PLAIN), ...session.updated(first.requestId)])).to.deep.equal([
-      '2',
-    ]);
   });
 
   it('sends nothing when the client closes', () => {

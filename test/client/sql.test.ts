@@ -1,8 +1,6 @@
 import { expect } from 'chai';
-import { HearsayError } from '../../src/base/errors.js';
 import type { SqlCell } from '../../src/base/sql-query.js';
 import { sqlTable } from '../../src/tools/lines/sql-table.js';
-import { runSql } from '../../src/client/admin/sql.js';
 
 const linesOf = (columns: string[], rows: SqlCell[][], width?: number): string[] =>
   sqlTable({ columns, rows, truncated: false, warnings: [] }, width).split('\n');
@@ -42,16 +40,5 @@ describe('the table of hearsay sql', () => {
       '(1 row; --json shows the cells that end in …)',
     ]);
     expect(linesOf(['text', 'n'], rows)[2]).to.equal(`${'日'.repeat(50)}  -9223372036854775808`);
-  });
-});
-
-describe('SQL through a front end of an earlier release', () => {
-  it('fails with VERSION', async () => {
-    const refusal = new HearsayError('INVALID', 'kv has no query "!sql"; choose from get');
-    const error: unknown = await runSql({ query: () => Promise.reject(refusal) }).catch(
-      (reason: unknown) => reason,
-    );
-    expect(error).to.include({ code: 'VERSION' });
-    expect(String(error)).to.include('upgrade it');
   });
 });

@@ -1,39 +1,35 @@
-/** Each released protocol is frozen by frames that the release's own codec wrote. */
+/** The latest release's protocol is frozen by frames that the release's own codec wrote. */
 
-import { existsSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { gunzipSync } from 'node:zlib';
 import { expect } from 'chai';
+import { HEARSAY_VERSION } from '../../src/compat/release.js';
 import { decodeFrame, encodeFrames } from '../../src/wire/codec.js';
 import { MESSAGES } from '../../src/wire/messages.js';
 import { expectKept } from './expect-kept.js';
 import { FRAMES_FILE, hexOf, plainOf, type RecordedFrame } from './frames.js';
-import { recorded, RELEASED } from './releases.js';
+import { recorded, RELEASED_PROTOCOL } from './releases.js';
 
-function framesOf(release: string): RecordedFrame[] {
-  const file = recorded(release, FRAMES_FILE);
-  expect(existsSync(file), `${release} has no frozen protocol: run "npm run record"`).to.equal(
-    true,
+/** The release sends these only to peers below its own protocol. */
+const UNSENT = ['follow', 'moved', 'follow-table', 'table-changed'];
+
+describe(`protocol ${RELEASED_PROTOCOL}, as ${HEARSAY_VERSION} speaks it,`, () => {
+  const text = gunzipSync(readFileSync(recorded(HEARSAY_VERSION, FRAMES_FILE))).toString();
+  const frames = (JSON.parse(text) as RecordedFrame[]).filter(
+    ({ message }) => !UNSENT.includes(message.kind),
   );
-  return JSON.parse(gunzipSync(readFileSync(file)).toString()) as RecordedFrame[];
-}
 
-for (const [release, { protocol }] of RELEASED) {
-  describe(`protocol ${protocol}, as ${release} speaks it,`, () => {
-    it('has neither gained nor lost a message', () => {
-      // 4342f3c added messages to protocol 3. Releases with one protocol therefore count together.
-      const released = RELEASED.filter(([, other]) => other.protocol === protocol)
-        .flatMap(([name]) => framesOf(name))
-        .map(({ message }) => message.kind);
-      const known = Object.entries(MESSAGES).filter(([, { since }]) => since <= protocol);
-      expect(known.map(([kind]) => kind)).to.have.members([...new Set(released)]);
-    });
-
-    it('is read with the same meaning, and written with the same bytes', () => {
-      for (const { message, hex } of framesOf(release)) {
-        const decoded = decodeFrame(Buffer.from(hex, 'hex'));
-        expectKept(decoded.map(plainOf), [message], message.kind);
-        expect(hexOf(encodeFrames(decoded, protocol)), message.kind).to.equal(hex);
-      }
-    });
+  it('has neither gained nor lost a message', () => {
+    const released = new Set(frames.map(({ message }) => message.kind));
+    const known = Object.entries(MESSAGES).filter(([, { since }]) => since <= RELEASED_PROTOCOL);
+    expect(known.map(([kind]) => kind)).to.have.members([...released]);
   });
-}
+
+  it('is read with the same meaning, and written with the same bytes', () => {
+    for (const { message, hex } of frames) {
+      const decoded = decodeFrame(Buffer.from(hex, 'hex'));
+      expectKept(decoded.map(plainOf), [message], message.kind);
+      expect(hexOf(encodeFrames(decoded, RELEASED_PROTOCOL)), message.kind).to.equal(hex);
+    }
+  });
+});

@@ -4,7 +4,7 @@ import { mkdirSync, readFileSync, realpathSync, symlinkSync, writeFileSync } fro
 import { basename, join, resolve } from 'node:path';
 import { expect } from 'chai';
 import { reservePorts } from '../../lab/processes/ports.js';
-import { HEARSAY_VERSION } from '../../src/compat/capabilities.js';
+import { HEARSAY_VERSION } from '../../src/compat/release.js';
 import { connect } from '../../src/index.js';
 import { ROOT } from '../docs/pages.js';
 import { Installation } from './installation.js';

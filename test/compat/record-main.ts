@@ -3,7 +3,7 @@
 import { cpSync, existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
-import { HEARSAY_VERSION } from '../../src/compat/capabilities.js';
+import { HEARSAY_VERSION } from '../../src/compat/release.js';
 import { sharedBrowser } from '../tools/page/browser.js';
 import { FRAMES_FILE, sampleFrames } from './frames.js';
 import { Installation } from './installation.js';

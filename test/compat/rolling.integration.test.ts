@@ -7,7 +7,7 @@ import { resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'chai';
 import { reservePorts } from '../../lab/processes/ports.js';
-import { CLUSTER_VERSIONS, HEARSAY_VERSION } from '../../src/compat/capabilities.js';
+import { CLUSTER_VERSIONS, HEARSAY_VERSION } from '../../src/compat/release.js';
 import type * as Library from '../../src/index.js';
 import type * as Offline from '../../src/offline-node.js';
 import { read } from '../docs/pages.js';
@@ -174,7 +174,7 @@ describe('a rolling upgrade from the build in PREVIOUS_RELEASE', function () {
 
   it('starts from the newest release', async () => {
     const isRelease = !/^## Unreleased/m.test(read('CHANGELOG.md'));
-    const allowed = isRelease ? RELEASED.slice(-2).map(([name]) => name) : [HEARSAY_VERSION];
+    const allowed = isRelease ? RELEASED.slice(-2) : [HEARSAY_VERSION];
     const [member] = (await admin.status()).members;
     expect(member?.hearsayVersion, 'update previous-commit.txt').to.be.oneOf(allowed);
   });

@@ -1,7 +1,6 @@
 /** Released processes decide by these words, so each test repeats the released check literally. */
 
 import { expect } from 'chai';
-import { lacksOperation, lacksSql } from '../../src/compat/wording.js';
 import { expired } from '../../src/platform/access/tokens.js';
 import { LifecycleWorld } from '../server/lifecycle/lifecycle-world.js';
 
@@ -22,17 +21,6 @@ describe('the words that released processes search for', () => {
       expect(other.halted?.message).to.include('was given the initial state');
     } finally {
       await world.close();
-    }
-  });
-});
-
-describe('the words of released processes', () => {
-  it('show a missing operation only in an error INVALID', () => {
-    const message = 'kv has no query "!sql"; choose from get';
-    for (const lacks of [lacksSql, lacksOperation]) {
-      expect(lacks({ code: 'INVALID', message })).to.equal(true);
-      expect(lacks({ code: 'REFUSED', message })).to.equal(false);
-      expect(lacks({ code: 'INVALID', message: 'the digest differs' })).to.equal(false);
     }
   });
 });

@@ -4,17 +4,17 @@ import { readFileSync } from 'node:fs';
 import { runInThisContext } from 'node:vm';
 import { expect } from 'chai';
 import { build } from 'esbuild';
-import { RELEASES } from '../../src/compat/capabilities.js';
+import { RELEASED_PROTOCOL } from '../compat/releases.js';
 import { read, ROOT } from './pages.js';
 
 const ENTRY = `
   export { encodeFrames, decodeFrame } from './src/wire/codec.js';
-  export { RELEASES } from './src/compat/capabilities.js';`;
+  export { NEWEST_PROTOCOL } from './src/wire/versions.js';`;
 
 interface Changed {
   encodeFrames(messages: unknown[], version: number): Uint8Array[];
   decodeFrame(frame: Uint8Array): unknown[];
-  readonly RELEASES: Record<string, { readonly protocol: number }>;
+  readonly NEWEST_PROTOCOL: number;
 }
 
 const sideOf = (diff: string, omitted: '+' | '-'): string =>
@@ -58,10 +58,9 @@ describe('the new message in CONTRIBUTING.md', () => {
     const changed = await buildWith(diffs);
     expect([...diffs], 'diffs that match no file').to.deep.equal([]);
     const nudge = { kind: 'nudge', reason: 'why not' };
-    const receivedWith = (protocol = 0): unknown[] =>
+    const receivedWith = (protocol: number): unknown[] =>
       changed.encodeFrames([nudge], protocol).flatMap((frame) => changed.decodeFrame(frame));
-    expect(receivedWith(changed.RELEASES['next']?.protocol)).to.deep.equal([nudge]);
-    for (const [name, { protocol }] of Object.entries(RELEASES))
-      if (name !== 'next') expect(receivedWith(protocol), name).to.deep.equal([]);
+    expect(receivedWith(changed.NEWEST_PROTOCOL)).to.deep.equal([nudge]);
+    expect(receivedWith(RELEASED_PROTOCOL)).to.deep.equal([]);
   });
 });

@@ -141,9 +141,7 @@ function errorRows(): Cells[] {
 }
 
 const metricRows = (metrics: readonly Metric<never>[]): Cells[] =>
-  metrics
-    .filter(({ help }) => !help.startsWith('Old name'))
-    .map(({ name, type, labels, help }) => [`\`${name}\``, type, labels.join(', '), help]);
+  metrics.map(({ name, type, labels, help }) => [`\`${name}\``, type, labels.join(', '), help]);
 
 function metricSections(): string[] {
   const [frontends, replicas] = [

@@ -6,6 +6,7 @@ import { isMemberId, isName, isSessionId } from '../../src/base/ids.js';
 import { unpack } from '../../src/wire/msgpack.js';
 import { LIMITS } from '../../src/base/limits.js';
 import type { MessageKind } from '../../src/wire/messages.js';
+import { OLDEST_PROTOCOL } from '../../src/wire/versions.js';
 import { blocks } from './pages.js';
 
 export interface DocumentedMessage {
@@ -16,7 +17,8 @@ export interface DocumentedMessage {
   readonly fields: readonly (readonly [name: string, type: string, since: number])[];
 }
 
-const sinceOf = (line: string): number => Number(/since (\d+)\b(?<!1970)/.exec(line)?.[1] ?? 3);
+const sinceOf = (line: string): number =>
+  Number(/since (\d+)\b(?<!1970)/.exec(line)?.[1] ?? OLDEST_PROTOCOL);
 
 /** Each message has a line `10 kind   sender → receiver`, then a line `   name   type   note` for each field. */
 export const DOCUMENTED: readonly DocumentedMessage[] = blocks('docs/internals/protocol.md', 'wire')
@@ -67,7 +69,7 @@ const answered = z.union([
     z.literal('no-parent'),
     tuple(
       longText,
-      z.lazy(() => issues),
+      z.lazy(() => issues.nullable()),
     ),
   ),
   tuple(z.literal('postponed'), whole),
@@ -96,10 +98,10 @@ const made = tuple(args.nullable(), writes, z.array(whole).nullable(), stamp.nul
 const trial = tuple(
   moment.nullable(),
   flag.nullable(),
-  tuple(args.nullable()).nullish(),
-  text.nullish(),
-  tuple(args.nullable(), args.nullable()).nullish(),
-  textOf(LIMITS.claimsBytes).nullish(),
+  tuple(args.nullable()).nullable(),
+  text.nullable(),
+  tuple(args.nullable(), args.nullable()).nullable(),
+  textOf(LIMITS.claimsBytes).nullable(),
 );
 const issues = z
   .array(tuple(z.array(z.union([z.string(), z.number()])), text))
@@ -185,23 +187,10 @@ const NAMED: Readonly<Record<string, z.ZodType>> = {
   hash: textOf(64),
   outcome: answered,
   caller,
-  follower: tuple(count, stamp, text, args, text, caller.nullable(), made.nullish()),
-  watch: z.union([tuple(whole, whole), tuple(whole, whole, textOf(32).nullable())]),
+  follower: tuple(count, stamp, text, args, text, caller.nullable(), made.nullable()),
+  watch: tuple(whole, whole, textOf(32).nullable()),
   difference: textOf(LIMITS.messageBytes),
-  call: z.union([
-    tuple(...call),
-    tuple(...call, caller.nullable()),
-    tuple(...call, caller.nullable(), flag.nullable()),
-    tuple(
-      ...call,
-      caller.nullable(),
-      flag.nullable(),
-      session.nullable(),
-      made.nullish(),
-      tuple(stamp, flag).nullish(),
-      trial.nullish(),
-    ),
-  ]),
+  call: tuple(...call, caller.nullable(), flag.nullable(), session.nullable(), made.nullable(), tuple(stamp, flag).nullable(), trial.nullable()),
   details: tuple(
     z.array(text).max(LIMITS.watchedTables).nullable(),
     whole.nullable(),
@@ -218,7 +207,7 @@ const NAMED: Readonly<Record<string, z.ZodType>> = {
   ),
   ending: z.union([
     answered,
-    tuple(z.literal('declined'), tuple(code, longText, issues.nullish())),
+    tuple(z.literal('declined'), tuple(code, longText, issues.nullable())),
   ]),
   issues,
   reply: z.union([tuple(result, whole, whole, stamp), tuple(code, longText)]),
@@ -231,7 +220,7 @@ const NAMED: Readonly<Record<string, z.ZodType>> = {
     tuple(...recordHead, ...body, extension),
     tuple(whole, count, whole, group),
   ]),
-  offer: tuple(session, count, ...body, count.nullable(), made.nullish()),
+  offer: tuple(session, count, ...body, count.nullable(), made.nullable()),
   made,
   moment,
   cause: z.enum(['missing-row', 'causal-read', 'other-ordering', 'rollout']),
@@ -268,5 +257,7 @@ export function schemaOf(type: string): z.ZodType {
 
 export const schemaOfMessage = ({ fields }: DocumentedMessage): z.ZodType =>
   tuple(
-    ...fields.map(([, type, since]) => (since > 3 ? schemaOf(type).optional() : schemaOf(type))),
+    ...fields.map(([, type, since]) =>
+      since > OLDEST_PROTOCOL ? schemaOf(type).optional() : schemaOf(type),
+    ),
   );

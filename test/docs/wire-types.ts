@@ -76,17 +76,16 @@ const NAMED: Readonly<Record<string, Samples>> = {
   hash: texts(64),
   watch: {
     good: [
-      [1, 0],
       [1, 0, null],
       [1, 0, ''],
       [1, 0, digest],
     ],
-    bad: [[1], [1, -1], [1, 0, `${digest}0`], [1, 0, 1], null],
+    bad: [[1, 0], [1, -1, null], [1, 0, `${digest}0`], [1, 0, 1], null],
   },
   difference: texts(LIMITS.messageBytes),
   call: {
     good: [
-      [null, 'get', {}, 'ann', null, null, null, null, null],
+      [null, 'get', {}, 'ann', null, null, null, null, null, null],
       [
         null,
         'get',
@@ -97,6 +96,7 @@ const NAMED: Readonly<Record<string, Samples>> = {
         'V1StGXR8_Z5jdHi6',
         [{}, '[1]', null, null],
         [[0, 0], true],
+        null,
       ],
     ],
     bad: [[null, 'get', {}], [null, 'get', null, 'ann'], null],
@@ -116,10 +116,10 @@ const NAMED: Readonly<Record<string, Samples>> = {
   cause: { good: ['missing-row', 'causal-read', 'other-ordering', 'rollout'], bad: ['other', 1] },
   trial: {
     good: [
-      [null, null],
-      [1, true],
+      [null, null, null, null, null, null],
+      [1, true, [{}], 'build', [{}, null], '{}'],
     ],
-    bad: [[1], [36 ** 9, null], null],
+    bad: [[1, true], [36 ** 9, null, null, null, null, null], null],
   },
   known: { good: [{ signatures: [], replicas: [] }], bad: [{}, null] },
   issues: { good: [[], [[['items', 0], 'is required']]], bad: [[[[true], 'no']], [[[]]], null] },
@@ -148,9 +148,9 @@ const NAMED: Readonly<Record<string, Samples>> = {
     good: [
       ['value', 1],
       ['holds', null],
-      ['declined', ['INVALID', 'no']],
+      ['declined', ['INVALID', 'no', null]],
     ],
-    bad: [['declined', 'no'], ['declined', ['OTHER', 'no']], ['other', null], null],
+    bad: [['declined', 'no'], ['declined', ['OTHER', 'no', null]], ['other', null], null],
   },
   outcome: {
     good: [

@@ -132,9 +132,4 @@ describe('a group of updates at a front end (A22)', () => {
     const large = { args: { value: 'x'.repeat(LIMITS.groupBytes / 3) } };
     expect(groupsTo(1, inOneTurn(large, large, large))).to.deep.equal(['01', '2']);
   });
-
-  it('is not formed while a member may run an earlier release', () => {
-    frontend = new TestFrontend({ members: 2, isForming: true });
-    expect(groupsTo(1, inOneTurn({}, {}))).to.deep.equal(['0', '1']);
-  });
 });

@@ -139,14 +139,6 @@ describe('a group of fresh queries', () => {
     expect(tracked).to.include({ value: 'c', includes: 7 });
   });
 
-  it('sends a watched or tracking query alone if an older replica omits the details', () => {
-    const { answer } = grouped(query(1, WATCHED), query(2), query(3, { tracks: SESSION }));
-    const effects = answer({ outcomes: values('a', 'b', 'c') });
-    expect(results(effects)).to.deep.equal(['2: b']);
-    const again = sends(effects, 'query').map(({ message }) => message.args.client);
-    expect([...new Set(again)]).to.deep.equal([1, 3]);
-  });
-
   it('continues in groups that fit if a replica ends a large answer early', () => {
     const { answer } = grouped(...[1, 2, 3, 4, 5, 6].map((client) => query(client)));
     const effects = answer({ outcomes: values('a', 'b') });

@@ -6,7 +6,7 @@
 
 import { expect } from 'chai';
 import type { MemberId, Name, Origin, SessionId } from '../../src/base/ids.js';
-import { CLUSTER_VERSIONS } from '../../src/compat/capabilities.js';
+import { CLUSTER_VERSIONS } from '../../src/compat/release.js';
 import type { FrontendEffect, FrontendEvent } from '../../src/frontend/events.js';
 import { emptyState, type FrontendState } from '../../src/frontend/state.js';
 import { step } from '../../src/frontend/step.js';

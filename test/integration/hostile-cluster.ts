@@ -17,15 +17,11 @@ export class HostileCluster {
   readonly #pids: Map<string, number | null>;
   readonly #witness: Witness;
 
-  /** A forming cluster knows its members by name alone, so an impostor gets furthest there (rule C7). */
+  /** Without rm-1, the cluster stays forming. It then knows its members by name alone, so an impostor gets furthest (rule C7). */
   static async start({ replicas = 3, staysForming = false } = {}): Promise<HostileCluster> {
-    const replicaWords = staysForming ? ['--versions', '1,2'] : [];
-    const processes = await ProcessCluster.start({
-      replicas,
-      frontends: 1,
-      gossipLog: 'on',
-      replicaWords,
-    });
+    const init = { replicas, frontends: 1, gossipLog: 'on' } as const;
+    const processes = await (staysForming ? ProcessCluster.open(init) : ProcessCluster.start(init));
+    if (staysForming) await processes.start(...processes.names('replica').slice(1), 'fe-1');
     return new HostileCluster(processes, await processes.client([], { user: '1' }));
   }
 

@@ -46,8 +46,6 @@ describe('a replica with a lying peer', () => {
   before(async () => {
     cluster = await HostileCluster.start({ staysForming: true });
     replica = await replicaHelloAt(cluster.part('rm-2').address);
-    // The real rm-1 would compete with the impostor for the one link to rm-2.
-    await cluster.remove('rm-1');
     liar = impostorHello(replica, 'rm-1');
   });
 

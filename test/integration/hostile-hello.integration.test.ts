@@ -48,15 +48,16 @@ describe('the handshake', () => {
     expect(times, 'lines in the log').to.equal(1);
   }
 
-  it('rejects an unknown protocol version, and names both versions', async () => {
-    const words =
-      /the peer supports protocol 98 to 99, this process 3 to \d+; upgrade the older side/;
-    for (const hello of [CLIENT_HELLO, frontendHello(replica), replica] as Hello[]) {
-      const strange = { ...hello, protocol: [98, 99] } as Hello;
-      await expectRefusal('fe-1', [strange], 'VERSION', words);
-      await expectRefusal('rm-2', [strange], 'VERSION', words);
-    }
-  });
+  for (const [protocol, words] of [
+    [[3, 11], /speaks protocol 11 at most, and its peer needs 12; upgrade hearsay at /],
+    [[98, 99], /needs protocol 98, and its peer speaks \d+ at most; upgrade hearsay at that peer/],
+  ] as const)
+    it(`rejects protocols ${protocol.join(' to ')}, and names the side to upgrade`, async () => {
+      for (const hello of [CLIENT_HELLO, frontendHello(replica), replica] as Hello[]) {
+        await expectRefusal('fe-1', [{ ...hello, protocol }], 'VERSION', words);
+        await expectRefusal('rm-2', [{ ...hello, protocol }], 'VERSION', words);
+      }
+    });
 
   it('rejects a client at a replica', async () => {
     const words = /rm-2 is a replica; clients connect to a front end/;

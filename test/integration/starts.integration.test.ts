@@ -12,7 +12,7 @@ import { expect } from 'chai';
 import { ProcessCluster } from '../../lab/processes/cluster.js';
 import type { Client, MemberStatus } from '../../src/client/api.js';
 import { until } from '../../lab/processes/until.js';
-import { CLUSTER_VERSIONS } from '../../src/compat/capabilities.js';
+import { CLUSTER_VERSIONS } from '../../src/compat/release.js';
 
 const SHIPPED = fileURLToPath(new URL('../../../db/hungry/', import.meta.url));
 
@@ -46,16 +46,14 @@ describe('parts that are started in a cluster of hungry', () => {
     );
     admin = await cluster.client([], { user: 'admin', timeoutMs: TIMEOUT_MS });
     const asked = admin.update('setMotd', { text: 'asked before there was a replica' });
-    cluster.part('rm-1').start('--versions', '1,1');
-    for (const name of ['rm-2', 'rm-3']) cluster.part(name).start();
+    for (const name of NAMES) cluster.part(name).start();
     expect((await asked).copies).to.be.at.least(1);
     await cluster.ready('fe-1', ...NAMES);
     await cluster.agreed(...NAMES);
   });
 
-  it('scenario 25: the cluster version rises with the last replica that is upgraded, which --init does not found anew', async () => {
+  it('scenario 25: a founder that restarts with --init does not found anew', async () => {
     const before = await reports();
-    expect(before.map(({ clusterVersion }) => clusterVersion)).to.deep.equal([1, 1, 1]);
     expect(await cluster.part('rm-1').end()).to.include({ exitStatus: 0 });
     cluster.part('rm-1').start();
     await until('the newest version everywhere', async () =>
@@ -92,12 +90,6 @@ describe('parts that are started in a cluster of hungry', () => {
         words: /rm-2 cannot join: DUPLICATE_NAME: rm-2 is the name of rm-2\.\w+/,
       },
       {
-        ...{ key: 'outdated', name: 'rm-7', more: ['--versions', '1,1'], status: 4 },
-        words: new RegExp(
-          `VERSION: the cluster of rm-7 runs version ${NEWEST}, this program 1 to 1`,
-        ),
-      },
-      {
         ...{ key: 'copy', name: 'rm-3', status: 4 },
         // The second where the original has promised more since: its copy begins anew, and finds it there.
         words: new RegExp(
@@ -125,17 +117,6 @@ describe('parts that are started in a cluster of hungry', () => {
     }
     await admin.update('setMotd', { text: 'still here' });
     await cluster.ready('fe-1', ...NAMES);
-    await cluster.agreed(...NAMES);
-  });
-
-  it('scenario 25: a member that is started as an older program than the cluster runs does not start', async () => {
-    const part = cluster.part('rm-3');
-    expect(await part.end()).to.include({ exitStatus: 0 });
-    part.start('--versions', '1,1');
-    const { exitStatus, stderr } = await part.ended();
-    expect(exitStatus).to.equal(4);
-    expect(stderr).to.contain(`VERSION: the cluster of rm-3 runs version ${NEWEST}`);
-    await cluster.start('rm-3');
     await cluster.agreed(...NAMES);
   });
 });

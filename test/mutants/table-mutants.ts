@@ -194,7 +194,7 @@ export const TABLE_MUTANTS: readonly Mutant[] = [
     about: 'a client does not repeat its watches at a new front end',
     wrappers: [
       wrap<typeof watches>('src/client/watches.ts', {
-        WatchedQueries: (WatchedQueries) => override(WatchedQueries, { connected() {} }),
+        WatchedQueries: (WatchedQueries) => override(WatchedQueries, { moved() {} }),
       }),
     ],
     test: WATCHES,

@@ -2,7 +2,7 @@
 
 import { expect } from 'chai';
 import type { Optimistic } from '../../src/offline/api.js';
-import { POLL_MS } from '../../src/platform/runtime/query-pace.js';
+import { POLL_MS } from '../../src/offline/watch.js';
 import { Scene, type Tab } from './scene.js';
 import type { Shop } from './shop.js';
 

@@ -16,11 +16,10 @@ const floorOf = ({ state }: TestReplica): number => state.forced.log.floorMs;
 function replicaWithFloor(
   members: number,
   floorMs: number,
-  { wallMs = NOW_MS, ...init }: { wallMs?: number; version?: number } = {},
+  { wallMs = NOW_MS }: { wallMs?: number } = {},
 ): TestReplica {
   const snapshot = { latest: stampAt(WALL_MS) };
   const replica = new TestReplica({
-    ...init,
     members,
     recovered: { snapshot, transitions: [{ floorMs }] },
   });
@@ -59,13 +58,6 @@ describe('a floor that is ahead (A32)', () => {
     expect(sends(replica.update(body(1)), 'declined')).to.deep.equal([]);
   });
 
-  it('stays while a member runs a version that relies on it', () => {
-    const replica = replicaWithFloor(2, SPOILED_MS, { version: 2 });
-    replica.peer(2, ts({}), { versions: [1, 2] });
-    hear(replica, 2, NOW_MS - DAY_MS);
-    expect(floorOf(replica)).to.equal(SPOILED_MS);
-  });
-
   it('at all members goes back only above all that they hold', () => {
     const replica = replicaWithFloor(3, SPOILED_MS);
     for (const number of [2, 3]) replica.peer(number);
@@ -90,7 +82,7 @@ describe('a floor that is ahead (A32)', () => {
 
   it('of a clock that is behind the data too: front ends get a stamp that is accepted', () => {
     const replica = replicaWithFloor(1, WALL_MS + 5 * DAY_MS, { wallMs: WALL_MS - 2 * DAY_MS });
-    const { latest } = sent(replica.frontend(2, { stamps: true }), 'applied');
+    const { latest } = sent(replica.frontend(2), 'applied');
     replica.update(body(1, { stamp: { ...latest, logical: 1 } }));
     sent(replica.durable(), 'acknowledged');
   });

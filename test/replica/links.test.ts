@@ -84,12 +84,11 @@ describe('connections of a replica', () => {
     expect(linksOf(backup.wait(1500), 'heartbeat').length).to.be.at.least(5);
   });
 
-  it('a front end that wants to know is told the greatest stamp, before anything else and every 300 ms', () => {
+  it('a front end is told the greatest stamp, before anything else and every 300 ms', () => {
     replica = new TestReplica();
     const stamp = { physicalMs: 7000, logical: 2 };
     replica.state.latest = stamp;
-    expect(linksOf(replica.frontend(1), 'applied')).to.deep.equal([]);
-    const effects = replica.frontend(2, { stamps: true });
+    const effects = replica.frontend(2);
     expect(sent(effects, 'applied').latest).to.equal(stamp);
     const kinds = effects.flatMap((effect) =>
       effect.kind === 'send' ? [effect.message.kind] : [],

@@ -151,8 +151,6 @@ interface TestReplicaInit {
   readonly members?: number;
   /** The cluster is in epoch 1 of `--members` (rule C7). @default false */
   readonly isForming?: boolean;
-  /** The cluster version, for tests of upgrades. @default the newest */
-  readonly version?: number;
   readonly name?: string;
   /** The number of this start. @default 1 */
   readonly start?: number;
@@ -165,7 +163,6 @@ interface PeerInit {
   readonly link?: number;
   readonly start?: number;
   readonly disk?: string;
-  readonly versions?: readonly [number, number];
   readonly joins?: 'replace';
 }
 
@@ -181,7 +178,7 @@ export class TestReplica {
     const name = (init.name ?? 'rm-1') as Name;
     const members = Array.from({ length: init.members ?? 3 }, (_, i) => `rm-${i + 1}` as Name);
     const isForming = init.isForming === true;
-    const first = isForming ? EMPTY_SNAPSHOT : foundation(members.map(memberNamed), init.version);
+    const first = isForming ? EMPTY_SNAPSHOT : foundation(members.map(memberNamed));
     const snapshot = { ...first, ...init.recovered?.snapshot };
     const recovered = { ...NOTHING_RECOVERED, ...init.recovered, snapshot };
     this.#disk = new Disk(name, recovered.snapshot);
@@ -229,8 +226,8 @@ export class TestReplica {
     return this.step({ kind: 'message', link, message });
   }
 
-  frontend(link = 1, abilities: { readonly stamps?: boolean } = {}): ReplicaEffect[] {
-    const counterpart = { ...frontendNamed(`fe-${link}`), ...abilities };
+  frontend(link = 1): ReplicaEffect[] {
+    const counterpart = frontendNamed(`fe-${link}`);
     return this.step({ kind: 'link-up', link, counterpart });
   }
 

@@ -5,7 +5,6 @@ import { Calendar } from '../../lab/sim/calendar/calendar.js';
 import { MISHAPS, Mishaps } from '../../lab/sim/calendar/mishaps.js';
 import { shopService } from '../../lab/sim/calendar/shop-service.js';
 import type { WorldInit } from '../../lab/sim/world.js';
-import { CLUSTER_VERSIONS, RELEASES } from '../../src/compat/capabilities.js';
 import { World } from '../world/world.js';
 
 const DAYS = Number(process.env['DAYS'] ?? 6);
@@ -14,14 +13,9 @@ const SEED = Number(process.env['SEED'] ?? 1);
 
 let world: World;
 
-async function chain(
-  replicas: number,
-  init: Partial<WorldInit> = {},
-  version: number = CLUSTER_VERSIONS[1],
-): Promise<Calendar> {
+async function chain(replicas: number, init: Partial<WorldInit> = {}): Promise<Calendar> {
   const sites = { replicas, frontends: 0, serves: true, trace: false };
   world = new World({ seed: SEED, service: shopService(1), ...sites, ...init });
-  for (const site of world.replicas) site.versions = [1, version];
   await world.start();
   return new Calendar(world);
 }
@@ -96,19 +90,6 @@ describe('sites that restart every night', function () {
     const { days, waived, operator } = calendar;
     if (isSeason)
       console.log(`${days} days: ${waived.size} sales unreadable, ${operator.listed.size} settled`);
-  });
-
-  it('shorten their timestamps after an upgrade, although they are never all connected', async () => {
-    const calendar = await chain(5, {}, RELEASES['0.2.0'].cluster);
-    const play = async (days: number): Promise<number | undefined> => {
-      for (let day = 0; day < days; day++)
-        await calendar.play({ closed: day % 2 === 0 ? ['rm-2', 'rm-3'] : ['rm-4', 'rm-5'] });
-      return calendar.origins.at(-1);
-    };
-    expect(await play(DAYS)).to.equal(3 * DAYS);
-    for (const site of world.replicas) site.versions = CLUSTER_VERSIONS;
-    expect(await play(5), calendar.origins.join()).to.be.at.most(2 * 5);
-    expect(await calendar.audit()).to.deep.equal([]);
   });
 
   it('lose no sale of a site that an operator has retired in its absence', async () => {

@@ -4,7 +4,7 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, symlinkSync } from 'n
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { build, type Plugin } from 'esbuild';
-import { HEARSAY_VERSION } from '../../src/compat/capabilities.js';
+import { HEARSAY_VERSION } from '../../src/compat/release.js';
 import { foldersOnPath, folderWith } from '../../bench/beside/programs.js';
 import { makeAuthority, makeCertificate } from '../../lab/processes/certificates.js';
 import { ProcessCluster } from '../../lab/processes/cluster.js';

@@ -268,8 +268,6 @@ export const MESSAGES: { readonly [Kind in MessageKind]: fc.Arbitrary<MessageOf<
   }),
   watch: of('watch', { on: fc.boolean() }),
   'watch-frontends': of('watch-frontends', { names: fc.array(name, { maxLength: 4 }) }),
-  follow: of('follow', { on: fc.boolean() }),
-  moved: of('moved', {}),
   'answer-changed': of('answer-changed', { id: whole }),
   unwatch: of('unwatch', { id: whole }),
   'follow-ranges': of('follow-ranges', {
@@ -283,8 +281,6 @@ export const MESSAGES: { readonly [Kind in MessageKind]: fc.Arbitrary<MessageOf<
     names: fc.array(text, { maxLength: 4 }),
     timestamp: fc.option(aTimestamp),
   }),
-  'follow-table': of('follow-table', { table: text, on: fc.boolean() }),
-  'table-changed': of('table-changed', { table: text, timestamp: fc.option(aTimestamp) }),
   'token-expiring': of('token-expiring', {}),
   quiet: of('quiet', { quietMs: fc.nat() }),
   'renew-token': of('renew-token', { token: fc.string() }),

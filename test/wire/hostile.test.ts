@@ -171,7 +171,7 @@ describe('hostile bytes', () => {
   it('may hold at most 2,048 entries in a timestamp', () => {
     const most = LIMITS.timestampEntries;
     const acknowledged = (entries: number): Uint8Array =>
-      pack([origins(entries), [timestampOf(entries)], [[31, [1, 0, [1, 0], 1]]]]);
+      pack([origins(entries), [timestampOf(entries)], [[31, [1, 0, [1, 0], 1, null, null, null]]]]);
     const [message] = decodeFrame(acknowledged(most)) as { timestamp: VectorTimestamp }[];
     expect(message?.timestamp.size).to.equal(most);
     expect(outcomeOf(acknowledged(most + 1))).to.equal('TOO_LARGE');
@@ -263,14 +263,14 @@ describe('hostile bytes', () => {
 
   it('are rejected if a request has text that is not UTF-8', () => {
     const query = (argument: string): Uint8Array =>
-      frameOf(11, [1, 'session-1', 0, null, 'auto', 'get', { key: argument }, 'ann', 1000]);
+      frameOf(11, [1, 'session-1', 0, null, 'auto', 'get', { key: argument }, 'ann', 1000, ...Array(5).fill(null)]);
     const typed = query('caf\uFFFD');
     expect(outcomeOf(typed)).to.have.nested.property('[0].args.key', 'caf\uFFFD');
     const frame = Buffer.from(query('cafXYZ'));
     frame.fill(0xe9, frame.indexOf('XYZ'), frame.indexOf('XYZ') + 3);
     expect(() => decodeFrame(frame)).to.throw('malformed frame: a text of a request is not UTF-8');
     // In an answer the rest is worth having.
-    const failed = Buffer.from(frameOf(14, [1, 'REFUSED', 'no XYZ', true, null]));
+    const failed = Buffer.from(frameOf(14, [1, 'REFUSED', 'no XYZ', true, null, null, null, null]));
     failed.fill(0xe9, failed.indexOf('XYZ'), failed.indexOf('XYZ') + 3);
     expect(outcomeOf(failed)).to.have.nested.property('[0].message', 'no \uFFFD\uFFFD\uFFFD');
   });

@@ -4,7 +4,7 @@ import { FrameReader, FrameWriter } from '../../src/wire/frame.js';
 
 describe('wire: a field that a later version added', () => {
   const older = fields<{ a: number }>({ a: whole() });
-  const newer = fields({ a: whole(), b: since(4, whole(), 7) });
+  const newer = fields({ a: whole(), b: since(4, whole()) });
 
   function sentIn(version: number) {
     const to = new FrameWriter(version);
@@ -15,7 +15,7 @@ describe('wire: a field that a later version added', () => {
   }
 
   it('must come last', () => {
-    expect(() => fields({ b: since(4, whole(), 7), a: whole() })).to.throw('must come last');
+    expect(() => fields({ b: since(4, whole()), a: whole() })).to.throw('must come last');
   });
 
   it('reaches a peer of that version', () => {
@@ -27,7 +27,7 @@ describe('wire: a field that a later version added', () => {
     expect(() => older.read(sentIn(4))).to.throw(/a list of 1 fields/);
   });
 
-  it('reads as its fallback when it was left out', () => {
-    expect(newer.read(sentIn(3))).to.deep.equal({ a: 1, b: 7 });
+  it('is absent if it was left out', () => {
+    expect(newer.read(sentIn(3))).to.deep.equal({ a: 1 });
   });
 });

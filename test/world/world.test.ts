@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { CLUSTER_VERSIONS } from '../../src/compat/capabilities.js';
+import { CLUSTER_VERSIONS } from '../../src/compat/release.js';
 import { inWorlds } from './world.js';
 
 describe('a simulated world', () => {

@@ -1,7 +1,7 @@
 /** Faults of branches (rules K). A plan with branches draws some of these on top of its other faults. */
 
 import type { Origin } from '../../../src/base/ids.js';
-import { CLUSTER_VERSIONS } from '../../../src/compat/capabilities.js';
+import { CLUSTER_VERSIONS } from '../../../src/compat/release.js';
 import type { BranchReport } from '../../../src/base/peer-lag.js';
 import { between } from '../../faults/partitions.js';
 import { drawMs } from '../../faults/scene.js';

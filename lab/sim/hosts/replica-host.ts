@@ -8,7 +8,7 @@ import { assert } from '../../../src/base/assert.js';
 import type { FatalError, HearsayError } from '../../../src/base/errors.js';
 import { type MemberId, memberIdOf, type Name } from '../../../src/base/ids.js';
 import type { Random } from '../../../src/base/random.js';
-import { CLUSTER_VERSIONS } from '../../../src/compat/capabilities.js';
+import { CLUSTER_VERSIONS } from '../../../src/compat/release.js';
 import {
   startBoth,
   type Stoppable,

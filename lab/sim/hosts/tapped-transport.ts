@@ -25,13 +25,6 @@ export interface Tap {
   readonly change?: (message: Message) => Message;
 }
 
-/** Makes both ends of each connection agree on an earlier protocol. */
-export const speakingProtocol = (version: number, inner: Transport): Transport =>
-  new TappedTransport(inner, {
-    change: (message) =>
-      message.kind === 'hello' ? { ...message, protocol: [message.protocol[0], version] } : message,
-  });
-
 export class TappedTransport implements Transport {
   readonly #inner: Transport;
   readonly #tapOf: () => Tap;

@@ -1,7 +1,6 @@
 /**
  * Names a part of a range, such as one page of a list (rule A23). An **interval** has the rows of a range whose next
- * column lies between two bounds, both included. Its grouping ends with a comma: `tasks/list,due,`. A replica before
- * protocol 7 reads that as an unknown column, and so reports every write to the table.
+ * column lies between two bounds, both included. Its grouping ends with a comma: `tasks/list,due,`.
  */
 
 import { groupingName, groupingOf, rangeName } from './range-names.js';

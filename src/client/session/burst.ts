@@ -9,8 +9,8 @@ import type { OpenRequest, SessionState } from './state.js';
 
 /** Whether a further update may follow the open updates. */
 export function mayExtendBurst({ burst }: SessionState): boolean {
-  const { updates, limit, isStalled, window } = burst;
-  return !isStalled && updates.length < Math.min(window, limit) && updates.at(-1)?.sentAtMs != null;
+  const { updates, isStalled, window } = burst;
+  return !isStalled && updates.length < window && updates.at(-1)?.sentAtMs != null;
 }
 
 export function joinBurst({ burst }: SessionState, open: OpenRequest): void {

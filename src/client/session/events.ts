@@ -70,8 +70,6 @@ export type SessionEvent = {
   /** A connection to a front end is ready. */
   | {
       readonly kind: 'connected';
-      /** How many updates in flight the front end can keep in order. The default is 1. */
-      readonly burstLimit?: number;
       /** The cluster's clock from the hello, the round trip time of the hello, and the local wall clock. */
       readonly clock?: {
         readonly clockMs: number;

@@ -22,8 +22,8 @@ export function advanceBurst(turn: Turn): void {
 /** Returns true if the whole burst is in flight. */
 function sendInOrder(turn: Turn): boolean {
   const { state, nowMs } = turn;
-  const { updates, limit, window } = state.burst;
-  let room = Math.min(window, limit, state.backlogs.update.window);
+  const { updates, window } = state.burst;
+  let room = Math.min(window, state.backlogs.update.window);
   let predecessor: OpenRequest | undefined;
   for (const open of updates) {
     if (open.sentAtMs === null) {

@@ -106,10 +106,7 @@ const OUTDATED: SessionError = {
   definite: false,
 };
 
-function onConnected(
-  turn: Turn,
-  { clock, burstLimit = 1 }: Extract<SessionEvent, { kind: 'connected' }>,
-): void {
+function onConnected(turn: Turn, { clock }: Extract<SessionEvent, { kind: 'connected' }>): void {
   const { state } = turn;
   if (clock !== undefined) {
     noteWallJump(turn, clock.wallMs);
@@ -119,7 +116,6 @@ function onConnected(
   for (const open of state.open.values())
     if (isOutdated(turn, open)) failCall(turn, open, OUTDATED);
   state.connected = true;
-  state.burst.limit = burstLimit;
   state.lastHeardMs = turn.nowMs;
   for (const open of state.open.values()) {
     resend(turn, open);

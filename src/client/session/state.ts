@@ -61,8 +61,6 @@ interface Burst {
   window: number;
   /** Some of them wait to be sent again. */
   isStalled: boolean;
-  /** How many of them the front end can keep in order. */
-  limit: number;
 }
 
 /** The cluster's clock, as a front end reported it. */
@@ -142,7 +140,7 @@ export function newSession({ session, user, pipeline, hasOthers }: SessionInit):
     connected: false,
     nextRequestId: 1,
     open: new TransientMap(),
-    burst: { updates: [], window: LIMITS.burstUpdates, isStalled: false, limit: 1 },
+    burst: { updates: [], window: LIMITS.burstUpdates, isStalled: false },
     generating: new Set(),
     agenda: new TimeSlots(LATE_MS),
     backlogs: { update: new Backlog(), query: new Backlog() },

@@ -4,8 +4,7 @@ import { bytesOf } from '../../base/bytes.js';
 import type { Claims } from '../../base/claims.js';
 import { FatalError, HearsayError } from '../../base/errors.js';
 import { LIMITS } from '../../base/limits.js';
-import { NOW } from '../../base/operation-description.js';
-import { isProbe } from '../../compat/probes.js';
+import { isProbe, NOW } from '../../base/operation-description.js';
 import { formOfRequest } from '../../log/update-form.js';
 import { BUILT_INS } from './built-ins.js';
 import { fileColumnsOf } from '../merged/file-columns.js';
@@ -75,7 +74,7 @@ export class QueryReader {
 
   read(query: QueryCall): Outcome {
     // The requests for a timestamp are frequent, and need no limit.
-    if (query.operation === NOW.name && !isProbe(query)) return { kind: 'value', value: null };
+    if (query.operation === NOW.name) return { kind: 'value', value: null };
     try {
       return this.#supervisor.limit(() => this.#read(query));
     } catch (error) {

@@ -107,9 +107,6 @@ export function outcomeOf(
     for (const other of answers.values()) {
       if (other.outcomes?.[index]?.kind === 'executed') return null;
     }
-  } else if (details === undefined && (request.watch ?? request.tracks) !== undefined) {
-    // An older replica reports details only for a lone query.
-    return null;
   }
   return outcomes?.[details?.[index]?.sameAs ?? index] ?? null;
 }

@@ -1,7 +1,6 @@
 /** Sends a declined update through a quorum read, if it can succeed afterwards (rules N9, N10, A6). */
 
 import { reasonOf } from '../../base/errors.js';
-import { causeOf } from '../../compat/wording.js';
 import { afterQuorumRead, type FormAtFrontend, sentFormOf } from '../../log/update-form.js';
 import type { Declined } from '../../wire/messages.js';
 import { checkAgain } from '../queries/on-query.js';
@@ -32,7 +31,7 @@ function nextFormOf(
   declined: Declined,
 ): FormAtFrontend | null {
   const form = formOf(request);
-  switch (causeOf(declined)) {
+  switch (declined.cause ?? null) {
     case 'causal-read':
       state.readingUpdates.add(request.operation);
       return afterQuorumRead(form);
@@ -42,7 +41,7 @@ function nextFormOf(
     case 'other-ordering':
       return { kind: 'rejected', reason: reasonOf(declined), soFar: sentFormOf(form) };
     case 'rollout':
-    case undefined:
+    case null:
       return null;
   }
 }

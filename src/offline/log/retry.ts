@@ -31,7 +31,7 @@ const UNRECORDED: Repeat = { dependsOn: null, keepsId: false };
 
 /**
  * Whether a listed update depends on an update that is gone without success. After an erasure, the log takes such an
- * update as done, and must do so like the tabs of earlier releases.
+ * update as done, and a stored log must replay as it ran.
  */
 export function hasLostItsBasis(state: StoreState, id: string): boolean {
   const { repeats, done, doneRuns } = state;

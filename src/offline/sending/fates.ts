@@ -11,7 +11,7 @@ const MARGIN_MS = 3_600_000;
 export const isOld = ({ body }: Pending, clockMs: number): boolean =>
   body !== null && body.stamp.physicalMs < clockMs - MEMORY_MS + MARGIN_MS;
 
-/** Returns what the replica knows of the sought update at this index. An earlier release sends no receipts. */
+/** Returns what the replica knows of the sought update at this index. */
 export function fateIn(
   { receipts, found }: Answered,
   index: number,

@@ -7,7 +7,6 @@
 import { HearsayError } from '../../base/errors.js';
 import { LIMITS } from '../../base/limits.js';
 import type { OperationDescription } from '../../base/operation-description.js';
-import { mayFollowAt } from '../../compat/older-peers.js';
 import { isLackOfRoom } from '../../compat/wording.js';
 import type { TimerHandle } from '../../platform/ports/scheduler.js';
 import { Backoff } from '../../platform/runtime/retry.js';
@@ -117,7 +116,7 @@ export class Sender {
         state.waiting.has(pending.n) === (this.#role === 'waiting') &&
         (mayStamp || pending.body !== null) &&
         isDue(pending),
-      mayFollow: (pending) => mayFollow(this.#context, operationOf(this.#context, pending)),
+      mayFollow: (pending) => mayFollow(operationOf(this.#context, pending)),
       size,
       passes,
       judge: this.#judge,
@@ -238,5 +237,5 @@ const setbackOf = (delivery: Delivery): Promise<Setback | null> =>
   });
 
 /** A lookup that asks an outside service travels alone, because a front end runs few of those at once. */
-const mayFollow = ({ link }: TabContext, operation: OperationDescription | undefined): boolean =>
-  mayFollowAt(link.frontend, operation) && !asksOutside(operation);
+const mayFollow = (operation: OperationDescription | undefined): boolean =>
+  operation?.ordering === 'causal' && !asksOutside(operation);

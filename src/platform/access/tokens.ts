@@ -228,7 +228,7 @@ export function admittedBy(
   };
 }
 
-/** What a revocation line cannot hold in an id. Other characters stay, because earlier releases compare ids as they are. */
+/** What a revocation line cannot hold in an id. Other characters stay, because stored revocations have them. */
 const UNFIT_FOR_LINE = /[\s\p{Cc}]|^user=/gu;
 
 /** Entra calls the id `uti`. A token without an id is known by the hash of its signed part. */

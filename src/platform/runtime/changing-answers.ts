@@ -6,15 +6,13 @@
 
 import { HearsayError, mayRetryRequest } from '../../base/errors.js';
 import type { Scheduler, TimerHandle } from '../ports/scheduler.js';
-import { POLL_MS, QueryPace } from './query-pace.js';
+import { QueryPace } from './query-pace.js';
 import { makeProxySafe } from '../../base/proxy-safe.js';
 
 export interface ChangingInit<Answer> {
   readonly scheduler: Scheduler;
   /** `waitedMs` is how long the reader has waited. An answer computed within that time is fresh enough. */
   readonly ask: (waitedMs: number) => Promise<Answer>;
-  /** Whether every change is announced. Otherwise the query also repeats every few seconds. @default false */
-  readonly isAnnounced?: () => boolean;
   /** Returns a result that is identical for equal answers. By default, that is the value as JSON. */
   readonly versionOf?: (answer: Answer) => unknown;
   /** Calls `onMove` whenever updates may have changed the answer. Returns a function that unsubscribes. */
@@ -114,12 +112,11 @@ export class ChangingAnswers<Answer extends { readonly value: unknown }>
 
   /** Waits until the answer may have changed and the least pause is over. */
   async #pause(): Promise<void> {
-    const { scheduler, isAnnounced } = this.#init;
+    const { scheduler } = this.#init;
     const { notBeforeMs } = this.#pace;
-    const askMs = isAnnounced?.() === true ? Infinity : notBeforeMs + POLL_MS;
     for (;;) {
       const nowMs = scheduler.monotonicMs();
-      const untilMs = this.#hasMoved ? notBeforeMs : askMs;
+      const untilMs = this.#hasMoved ? notBeforeMs : Infinity;
       if (this.#isOver || nowMs >= untilMs) return;
       await new Promise<void>((resolve) => {
         this.#wake = resolve;

@@ -10,9 +10,6 @@ const BURST_MS = 200;
 
 const RETRY_MS = 500;
 
-/** Older front ends and replicas do not announce every change, so their answers are checked this often. */
-export const POLL_MS = 5000;
-
 export class QueryPace {
   #notBeforeMs = -Infinity;
   #lastDurationMs = 0;

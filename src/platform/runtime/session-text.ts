@@ -47,8 +47,6 @@ export function readSeen(clusterId: string, texts: string): Seen {
     if (text === '') continue;
     const [, cluster = '', stamp = '', slot = '', first, second] = FORM.exec(text) ?? [];
     if (first === undefined) throw notGiven(text);
-    // Older front ends return this empty timestamp before they know their cluster.
-    if (cluster === UNKNOWN_CLUSTER && first === '') continue;
     if (clusterId === UNKNOWN_CLUSTER) {
       const message =
         'this front end has not reached a replica yet: retry with the same Hearsay-Timestamp';

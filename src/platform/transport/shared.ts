@@ -1,6 +1,6 @@
 /**
- * Lets all sessions of a program share one WebSocket per address. An older front end without lanes gets one WebSocket
- * per session.
+ * Lets all sessions of a program share one WebSocket per address. If a proxy drops the header for lanes, each session gets
+ * its own WebSocket.
  */
 
 import type { Connection, Listener, ListenInit, Transport } from '../ports/transport.js';

@@ -1,4 +1,4 @@
-import { isProbe } from '../../compat/probes.js';
+import { isProbe } from '../../base/operation-description.js';
 import { formOfRequest } from '../../log/update-form.js';
 import type { Query, QueryCall } from '../../wire/messages.js';
 

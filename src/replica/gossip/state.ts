@@ -76,7 +76,7 @@ export class Peer {
   uncoveredFloor: ReportedFloor | null = null;
 
   link: LinkId | null = null;
-  /** Null until it is measured. An earlier release answers no pings. */
+  /** Null until it is measured. */
   roundTripMs: number | null = null;
   /** Numbers the gossip messages across connections. */
   nextSerial = 1;
@@ -304,8 +304,6 @@ export interface GossipState {
   /** Front ends to acknowledge once the record at a position is durable. */
   readonly unacknowledged: Map<number, Receipt[]>;
   readonly frontends: Map<LinkId, MemberAddress & { readonly isAtBranch?: true }>;
-  /** The links that get the greatest applied stamp with each heartbeat. */
-  readonly stampHearers: Set<LinkId>;
   readonly peers: Map<Name, Peer>;
   readonly peerByLink: Map<LinkId, Peer>;
   /** The peers without the branches. */
@@ -398,7 +396,6 @@ export function emptyGossipState(
     awaitingTip: new Set(),
     unacknowledged: new Map(),
     frontends: new Map(),
-    stampHearers: new Set(),
     fetches: new Map(),
     missingBodies: new Map(),
     holders: new Map(),

@@ -126,10 +126,8 @@ export class Recoveries {
 export class Forming {
   /** The peers that were forming when they connected. */
   readonly peers = new Map<LinkId, { isInSync: boolean }>();
-  /** Connected front ends that cannot follow the cluster into epoch 2. */
-  readonly outdatedFrontends = new Map<LinkId, Name>();
-  /** Since when this start has had no such front end. */
-  undisturbedSinceMs: number | null = null;
+  /** When this start began to form the cluster. */
+  startedAtMs: number | null = null;
   /** Identities that epoch 2 does not name, and that may have created records. */
   readonly latecomers = new Set<MemberId>();
 }

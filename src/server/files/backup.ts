@@ -17,15 +17,10 @@ import { type Ask, listFiles, readPiece } from './pieces.js';
 
 export type Files = Iterable<readonly [id: string, content: ByteSource]>;
 
-/** Returns no notes if the front end runs release 0.6.0, whose cluster has none. */
-export async function listNotes(ask: Ask): Promise<NoteLists> {
-  try {
-    return { erased: await listFiles(ask, 'erased'), moves: await listFiles(ask, 'moves') };
-  } catch (error) {
-    if (error instanceof HearsayError && error.code === 'VERSION') return { erased: [], moves: [] };
-    throw error;
-  }
-}
+export const listNotes = async (ask: Ask): Promise<NoteLists> => ({
+  erased: await listFiles(ask, 'erased'),
+  moves: await listFiles(ask, 'moves'),
+});
 
 /** Reads what `FileStream` has written. It skips the files that failed halfway. */
 export function* filesOfSection(section: ByteSource, lacking: readonly LackingFile[] = []): Files {

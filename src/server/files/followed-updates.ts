@@ -91,8 +91,7 @@ export class FollowedUpdates {
         return await this.#follow(...call, past);
       } catch (error) {
         if (!(error instanceof HearsayError)) throw error;
-        // A replica of 0.6.0 rejects the question.
-        if (!error.retriable || error.code === 'VERSION' || this.#isClosed) return;
+        if (!error.retriable || this.#isClosed) return;
         await pause(this.#scheduler, AGAIN_MS);
       }
     }

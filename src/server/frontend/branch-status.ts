@@ -34,7 +34,7 @@ export function mergeBranches(members: readonly BranchReporter[], wallMs: number
         unreached: report.absentSinceMs === null ? missing.map((each) => each.member) : [],
         isOutdated: all.some(({ isOutdated }) => isOutdated),
         differs: all.some(({ differs }) => differs),
-        // A member of an earlier release has no reports.
+        // A member that has just started lacks the branch's report.
         health: report.health ?? all.find(({ health }) => health != null)?.health ?? null,
         furtherFailures: Math.max(...all.map(({ furtherFailures = 0 }) => furtherFailures)),
         rejection:

@@ -19,7 +19,6 @@ const OPERATOR_ACTIONS: Readonly<Record<ClientToFrontend['kind'], string | null>
   'client-file': null,
   'get-time': null,
   'renew-token': null,
-  follow: null,
   unwatch: null,
   'status-request': null,
   'set-status': 'setting a status',

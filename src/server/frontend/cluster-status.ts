@@ -96,8 +96,6 @@ function reportedStatus(
   let lagRecords = 0;
   for (const [origin, count] of held) lagRecords += count - (report.replicaTS?.[origin] ?? 0);
   return {
-    epoch: null,
-    waitsFor: null,
     failedUpdates: null,
     history: null,
     ...shown,

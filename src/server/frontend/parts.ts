@@ -142,7 +142,7 @@ export function partsOf(components: FrontendComponents, init: FrontendInit, core
   const context = { ...components, ...core, init, callers, forget, answer, run, abort, explain };
   const limits = new CodeLimits(service, components.watchdog, components.scheduler);
   const limitedService = withLimitedSchemas(service, limits);
-  const moves = new Moves(context);
+  const moves = new Moves(components.scheduler);
   const { zone = null, control = null } = init;
   const versionsOf = rollout.versionsOf.bind(rollout);
   return {

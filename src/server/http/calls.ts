@@ -94,7 +94,6 @@ export class Calls {
     if (this.#isClosed) throw new HearsayError('UNAVAILABLE', STOPPING);
     const id = this.#nextWatchId++;
     const answers = new ChangingAnswers({
-      isAnnounced: () => true,
       scheduler: this.#init.scheduler,
       follow: (onMove) => this.#init.frontend.follow(onMove, id),
       ask: async (waitedMs) => {

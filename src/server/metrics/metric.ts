@@ -33,19 +33,6 @@ export function metricsOf<Source>() {
   };
 }
 
-/** Serves figures under the names of earlier releases, which existing dashboards rely on. */
-export function oldNames<Figures extends object>(
-  newNames: Readonly<Partial<Record<keyof Figures & string, string>>>,
-): Metric<{ readonly figures: Figures }>[] {
-  return Object.entries<string | undefined>(newNames).map(([figure, newName]) => ({
-    name: `hearsay_${figure.replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`)}`,
-    type: 'gauge',
-    help: `Old name, still supported: prefer ${newName}.`,
-    labels: [],
-    read: ({ figures }) => Number(figures[figure as keyof Figures]),
-  }));
-}
-
 /** Upper bounds for times of requests and of the network, in seconds. */
 export const REQUEST_SECONDS = [
   0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10,

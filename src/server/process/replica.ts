@@ -9,7 +9,7 @@ import { getHeapStatistics } from 'node:v8';
 import { type FatalError, HearsayError } from '../../base/errors.js';
 import type { Name } from '../../base/ids.js';
 import { LIMITS } from '../../base/limits.js';
-import { CLUSTER_VERSIONS } from '../../compat/capabilities.js';
+import { CLUSTER_VERSIONS } from '../../compat/release.js';
 import type { Discovery } from '../../platform/ports/discovery.js';
 import type { ReplicaStorage } from '../../platform/ports/replica-storage.js';
 import { DEFAULT_TUNING, type ReplicaTuning } from '../../replica/state.js';
@@ -100,7 +100,7 @@ export async function runReplica(options: ReplicaOptions, init: RunInit): Promis
       ...settings,
       name,
       cluster: clusterWanted(options, discovery),
-      versions: options.versions ?? CLUSTER_VERSIONS,
+      versions: CLUSTER_VERSIONS,
       listen,
       pid: process.pid,
       ...initialSources(options, adapters),

@@ -183,7 +183,7 @@ function connectPeers(
       build: components.build,
       address,
       starts: init.starts ?? [],
-      signatures: (role) => rollout.peers.introductionFor(role),
+      signatures: () => rollout.peers.introduction,
     },
     seeds,
     backlog: backlog.segments,

@@ -11,14 +11,7 @@ import { ANONYMOUS } from '../shared/ask.js';
 const ALLOWED_FROM: Readonly<Record<Hello['role'], ReadonlySet<MessageKind>>> = {
   client: new Set(),
   joiner: new Set(['get-snapshot']),
-  frontend: new Set([
-    'update',
-    'query',
-    'cancel',
-    'follow-ranges',
-    'follow-table',
-    'status-request',
-  ]),
+  frontend: new Set(['update', 'query', 'cancel', 'follow-ranges', 'status-request']),
   replica: new Set([
     'heartbeat',
     'gossip',

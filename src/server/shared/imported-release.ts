@@ -1,11 +1,11 @@
 /** Finds out whether a service runs on the engine of another release, which this process cannot replace. */
 
 import { IMPORT_REMEDY, importedReleaseText } from '../../base/text/imported-release.js';
-import { HEARSAY_VERSION, isOwnRelease } from '../../compat/capabilities.js';
+import { HEARSAY_VERSION } from '../../compat/release.js';
 import type { Service } from '../../engine/service/define.js';
 
 export const importedReleaseOf = ({ release }: Service): string | null =>
-  isOwnRelease(release) ? null : release;
+  release === HEARSAY_VERSION ? null : release;
 
 export function importWarnings(service: Service): string[] {
   const release = importedReleaseOf(service);

@@ -1,12 +1,12 @@
 /**
- * Each setting of a service is a flag, so a flag that hearsay adds could break a released service. The setting keeps
+ * Each setting of a service is a flag, so a flag that hearsay adds could break an existing service. The setting keeps
  * the name, and hearsay's flag gets a prefix: with a setting `zone`, hearsay's flag is `--hearsay-zone`.
  */
 
 import type { Given, Option, Table } from '../../platform/flags/options.js';
 import { settingFlag } from '../../server/flags.js';
 
-/** The flags that `up` and `frontend` had when settings were released. No setting may have these names. */
+/** No setting may have these names. The list must never grow. */
 const RESERVED = new Set(
   `--admin --advertise --client-rate --clock-offset --cluster-id --cluster-key --data --discover --ephemeral
   --gossip-log --import --insecure --join --json --listen --log-dir --members --name --no-client --no-metrics --no-page

@@ -88,8 +88,8 @@ async function answer(
   if (line === 'quit') throw new HearsayError('INVALID', 'quit is not an operation');
   if (line.error !== null) throw withShellHint(line.error, words);
   const { done } = line;
-  if (!printId || done?.id === undefined) return line.text;
-  return json ? printableJson({ id: done.id, ...done }) : done.id;
+  if (!printId || done === undefined) return line.text;
+  return json ? printableJson(done) : done.id;
 }
 
 /** Adds a hint if the shell seems to have removed JSON's quotes or expanded its braces. */

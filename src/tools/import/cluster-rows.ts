@@ -5,7 +5,6 @@ import { IMPORT, type ImportArguments, type ImportResult } from '../../base/impo
 import { LIMITS } from '../../base/limits.js';
 import { runSql } from '../../client/admin/sql.js';
 import type { BackupClient, PageClient } from '../../client/api.js';
-import { lacksImport } from '../../compat/wording.js';
 import type { MergedTable } from '../../engine/merged/table.js';
 import type { SqlValue } from '../../platform/ports/database.js';
 
@@ -89,15 +88,8 @@ export class ClusterRows {
     tables: ImportArguments['tables'],
     timeoutMs: number = LIMITS.timeoutMs,
   ): Promise<readonly number[]> {
-    try {
-      const { result } = await this.#client.update(IMPORT.name, { tables }, { timeoutMs });
-      return (result as ImportResult).added;
-    } catch (error) {
-      if (!(error instanceof HearsayError) || !lacksImport(error)) throw error;
-      const cause = 'a process of the cluster cannot import';
-      const remedy = 'run a release of hearsay after 0.7.0 and a service of edition 3 everywhere';
-      throw new HearsayError('VERSION', `${cause}: ${remedy}`, { cause: error });
-    }
+    const { result } = await this.#client.update(IMPORT.name, { tables }, { timeoutMs });
+    return (result as ImportResult).added;
   }
 }
 

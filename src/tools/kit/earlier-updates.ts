@@ -40,25 +40,8 @@ export const firstUpdateOf = (given: FirstUpdate, done: DoneUpdates): RandomUpda
   typeof given === 'function' ? given(done) : given;
 
 export interface UpdateSource {
-  readonly makeUpdate: (random: Random, ...done: DoneUpdates[]) => RandomUpdate;
+  readonly makeUpdate: (random: Random, done: DoneUpdates) => RandomUpdate;
   readonly begin?: readonly FirstUpdate[] | undefined;
-}
-
-/** Only `begin` asks for the second argument, because a released workload may have its own optional parameter there. */
-export function drawUpdate(
-  workload: UpdateSource,
-  random: Random,
-  done: DoneUpdates,
-): RandomUpdate {
-  if (workload.begin !== undefined) return workload.makeUpdate(random, done);
-  try {
-    return workload.makeUpdate(random);
-  } catch (error) {
-    if (!(error instanceof TypeError) || workload.makeUpdate.length < 2) throw error;
-    const remedy =
-      'makeUpdate gets its second argument only if the workload has `begin`, such as []';
-    throw new TypeError(`${error.message}; ${remedy}`, { cause: error });
-  }
 }
 
 export const failedBeginning = (operation: string, reason: string): HearsayError =>

@@ -1,6 +1,6 @@
 /** Runs a service's local queries as a device does, to find those that read outside their scopes (rules A43, A45). */
 
-import { type HearsayError, thrownText } from '../../base/errors.js';
+import { type HearsayError } from '../../base/errors.js';
 import { rowListOf } from '../../base/rows/row-list.js';
 import { Copy } from '../../device/copy.js';
 import { LocalService } from '../../device/local-service.js';
@@ -17,8 +17,6 @@ import type { RandomUpdate } from './convergence/kit.js';
 const ROWS_A_TABLE = 200;
 
 export class ScopeMistakes {
-  /** By query. A query without `needs` may be from release 0.3.0, and work for all calls that its pages make. */
-  readonly warnings = new Map<string, string>();
   readonly #local: LocalService;
   #mistake: HearsayError | null = null;
 
@@ -50,15 +48,14 @@ export class ScopeMistakes {
       this.#local.answer(guard, copy.db.rounded, call, user);
     } catch (error) {
       if (guard.violation === null) throw error;
-      if (this.#local.declaresNeeds(query)) this.#mistake ??= error as HearsayError;
-      else this.warnings.set(query, thrownText(error));
+      this.#mistake ??= error as HearsayError;
       throw error;
     } finally {
       copy.close();
     }
   }
 
-  /** Throws HearsayError INVALID if a run has shown a mistake that no choice of arguments excuses. */
+  /** Throws HearsayError INVALID if a run has shown a mistake. */
   expectNone(): void {
     if (this.#mistake !== null) throw this.#mistake;
   }

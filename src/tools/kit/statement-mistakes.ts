@@ -101,7 +101,6 @@ export class StatementMistakes {
     }
     mistakes.expectNone();
     for (const update of this.#samples) mistakes.expectCreates(update);
-    this.warnings.push(...mistakes.warnings.values());
     const { predictedKeyWarnings } = await import('./predicted-keys.js');
     const keys = { service: given, heldTables: mistakes.heldTables, sqlite, state: database };
     this.warnings.push(...predictedKeyWarnings(keys, this.#samples));

@@ -68,10 +68,9 @@ export type PromisesOf<Known extends Service> = Readonly<
 export interface Workload<Known extends Service = Service> {
   /**
    * Draws one update. Let it choose among few names, so that updates meet. Arguments that a lookup finds are
-   * given too: tests look nothing up. With `begin`, the second argument gives the ids and results of earlier updates.
-   * It is a rest parameter, so that a program may omit it in its own calls.
+   * given too: tests look nothing up. The second argument gives the ids and results of earlier updates.
    */
-  readonly makeUpdate: (random: Random, ...done: DoneOf<Known>[]) => UpdateOf<Known>;
+  readonly makeUpdate: (random: Random, done: DoneOf<Known>) => UpdateOf<Known>;
   /** Updates that precede all others, in this order. Each must succeed. @default none */
   readonly begin?: readonly FirstUpdate<UpdateOf<Known>, DoneOf<Known>>[];
   /** Accepts rows that lose their parent to a concurrent removal. @default a warning */

@@ -187,7 +187,7 @@ async function runUpdate(
     throw await withSavedAddress(error, client, operation.name, args);
   });
   await degraded?.noteUpdate(done);
-  const { result = null, ...rest } = done;
+  const { result = null, id: _, ...rest } = done;
   const text = printableJson(form === 'json' ? { result, ...rest } : result);
   return { text: form === 'words' && result === null ? 'OK' : text, error: null, done };
 }

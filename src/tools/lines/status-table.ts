@@ -24,7 +24,6 @@ import {
   warningsOf,
 } from '../../client/status/warnings.js';
 import { longQueriesIn, longQueryText } from '../../client/status/long-queries.js';
-import { hearsayVersionOf } from '../../compat/capabilities.js';
 import { printable } from '../../base/text/printable.js';
 import { sourceName, withScreenNames } from '../../base/text/screen-names.js';
 
@@ -53,7 +52,7 @@ const SCREEN_NAMES: Names = {
   originOrEpoch: withScreenNames,
 };
 
-/** Released scripts parse these words. */
+/** Scripts parse these words. */
 const PARSED_NAMES: Names = { inSync: 'COUNTED', source: String, originOrEpoch: String };
 
 /** One line for the cluster, one for each process, and a summary of the branches. */
@@ -157,12 +156,12 @@ function versionLines(status: ClusterStatus): string[] {
   ];
 }
 
-const describeHearsay = ({ hearsayVersion, protocol }: ProcessVersions): string =>
-  `hearsay ${hearsayVersionOf(hearsayVersion, protocol) ?? 'of unknown version'}`;
+const describeHearsay = ({ hearsayVersion }: ProcessVersions): string =>
+  `hearsay ${hearsayVersion ?? 'of unknown version'}`;
 
 function describeService({ serviceVersion, serviceDigest, protocol }: ProcessVersions): string {
   if (serviceVersion === undefined) return 'unknown version';
-  const code = serviceDigest?.slice(0, HASH_SHOWN) ?? 'earlier release';
+  const code = serviceDigest?.slice(0, HASH_SHOWN) ?? 'unknown';
   return `service version ${serviceVersion} (${code}), protocol ${protocol ?? '-'}`;
 }
 

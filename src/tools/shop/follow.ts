@@ -3,7 +3,7 @@
 import { HearsayError, mayRetryRequest } from '../../base/errors.js';
 import type { Client } from '../../client/api.js';
 import type { Question } from './answers.js';
-import { argumentsFor, argumentsOf, type ShopOperations } from './model.js';
+import { argumentsOf } from './model.js';
 
 const WATCHED = ['motd', 'menu', 'orders', 'details'] as const;
 const RETRY_MS = 1000;
@@ -11,7 +11,6 @@ const RETRY_MS = 1000;
 /** Calls `onChange` for each new answer. The view then repeats that query. Returns a function that stops watching. */
 export function followShop(
   client: Pick<Client, 'watchQuery'>,
-  operations: ShopOperations,
   onChange: (question: Question) => void,
 ): () => void {
   const stopper = new AbortController();
@@ -19,7 +18,7 @@ export function followShop(
   async function follow(question: Question): Promise<void> {
     if (signal.aborted) return;
     try {
-      const args = argumentsFor(operations[question], argumentsOf(question));
+      const args = argumentsOf(question);
       const answers = client.watchQuery(question, args, { signal });
       while ((await answers.next()).done !== true) onChange(question);
     } catch (error) {

@@ -41,30 +41,24 @@ const REQUIRED_OPERATIONS = {
   cancel: 'update',
 } as const satisfies Record<Question, 'query'> & Record<ShopUpdate['kind'], 'update'>;
 
+const OPERATION_NAMES: Readonly<Record<string, string>> = {
+  register: 'saveDetails',
+  order: 'checkout',
+};
+
 export type ShopOperations = Readonly<
   Record<keyof typeof REQUIRED_OPERATIONS, OperationDescription>
 >;
 
 /** Finds the operations of a shop. Returns null if the service lacks any of them. */
 export function shopOperations(operations: readonly OperationDescription[]): ShopOperations | null {
-  const found = Object.entries(REQUIRED_OPERATIONS).map(([name, kind]) => [
-    name,
-    operations.find((operation) => operation.name === name && operation.kind === kind),
+  const found = Object.entries(REQUIRED_OPERATIONS).map(([key, kind]) => [
+    key,
+    operations.find((each) => each.name === (OPERATION_NAMES[key] ?? key) && each.kind === kind),
   ]);
-  if (found.some(([, operation]) => operation === undefined)) return null;
-  const shop = Object.fromEntries(found) as ShopOperations;
-  // The service of an earlier release has only `order` and `register`.
-  const [order = shop.order, register = shop.register] = ['checkout', 'saveDetails'].map((wanted) =>
-    operations.find(({ name, kind }) => name === wanted && kind === 'update'),
-  );
-  return { ...shop, order, register };
+  const isShop = found.every(([, operation]) => operation !== undefined);
+  return isShop ? (Object.fromEntries(found) as ShopOperations) : null;
 }
-
-/** Leaves out the arguments that the operation of an earlier release lacks. */
-export const argumentsFor = (operation: OperationDescription, args: Arguments): Arguments =>
-  Object.fromEntries(
-    Object.entries(args).filter(([key]) => operation.arguments.some(({ name }) => name === key)),
-  );
 
 /** Quantities by item, all above 0, in the order in which the user added them. */
 export type Cart = ReadonlyMap<string, number>;

@@ -103,9 +103,7 @@ class TerminalClient implements Terminal {
     if (this.#state.shop !== null) {
       this.#stopListening.push(
         this.#rescue.start(),
-        followShop(client, this.#state.shop.operations, (question) =>
-          this.#dispatch({ kind: 'shop-changed', question }),
-        ),
+        followShop(client, (question) => this.#dispatch({ kind: 'shop-changed', question })),
       );
     }
     this.#dispatch({ kind: 'started' });

@@ -16,7 +16,6 @@ import {
   type HistoryEntry,
   SECOND_BODY,
 } from './entry.js';
-import { withRestoredMark } from './hidden-mark.js';
 
 interface BatchBounds {
   /** The cursor that was asked for, or else the start of the history. */
@@ -70,7 +69,7 @@ const batch = fields<SentBatch>({
   entries,
 });
 
-export const encodeBatch = (value: SentBatch): Uint8Array => encodeAs(batch, value, value.entries);
+export const encodeBatch = (value: SentBatch): Uint8Array => encodeAs(batch, value);
 
 /** Throws HearsayError: VERSION for a newer format, INVALID for other bytes. */
 export function decodeBatch(bytes: Uint8Array): ChangeBatch {
@@ -99,10 +98,9 @@ function updatesOf({ record, executions }: HistoryEntry, end: Cursor): FeedUpdat
     executions.length > 1 ? cursorEnding(end, record.origin, skipped) : cursorEnding(end);
   const isForced = isReservedOrigin(record.origin);
   const updates: FeedUpdate[] = [];
-  for (const [index, sent] of updatesIn(record.body).entries()) {
+  for (const [index, body] of updatesIn(record.body).entries()) {
     const execution = executions[index] ?? null;
     if (execution === null) continue;
-    const body = isForced ? sent : withRestoredMark(sent, execution);
     const { keys, error, isGivenUp, answered } = execution;
     // The encoding does not tell the result null from no result.
     const result = isForced && error === undefined ? (execution.result ?? null) : undefined;

@@ -36,7 +36,7 @@ export interface Execution {
   readonly answered?: number | undefined;
 }
 
-/** The `result` of a causal update whose id had already executed (rule A6). Earlier releases ignore that field. */
+/** The `result` of a causal update whose id had already executed (rule A6). */
 export const SECOND_BODY = 'second body';
 
 /** The least and greatest physical part of some stamps. All records of an update have the same stamp. */
@@ -114,19 +114,11 @@ export const entries = list(
 /** The version of segments and batches. Raise it with any change, and keep reading the previous format. */
 const FORMAT = 2;
 
-/** Only recorded writes need format 2, so earlier releases still read every other history. */
-const formatOf = (all: readonly HistoryEntry[]): number =>
-  all.some((entry) => hasAny(entry.record, RECORDED_FIELDS)) ? FORMAT : 1;
-
 /** Encodes `[origins, timestamps, format, value]`. */
-export function encodeAs<Value>(
-  field: Field<Value>,
-  value: Value,
-  within: readonly HistoryEntry[] = [],
-): Uint8Array {
+export function encodeAs<Value>(field: Field<Value>, value: Value): Uint8Array {
   const to = new FrameWriter();
   // The copy frees the buffer that frames share.
-  return new Uint8Array(to.pack(formatOf(within), field.encode(value, to)));
+  return new Uint8Array(to.pack(FORMAT, field.encode(value, to)));
 }
 
 /** Throws HearsayError: VERSION for a newer format, INVALID for other bytes. */

@@ -44,6 +44,5 @@ const segment = fields<Segment>({ head, entries });
 
 export const encodeHead = (value: SegmentHead): Uint8Array => encodeAs(head, value);
 export const decodeHead = (bytes: Uint8Array): SegmentHead => decodeAs(head, bytes);
-export const encodeSegment = (value: Segment): Uint8Array =>
-  encodeAs(segment, value, value.entries);
+export const encodeSegment = (value: Segment): Uint8Array => encodeAs(segment, value);
 export const decodeSegment = (bytes: Uint8Array): Segment => decodeAs(segment, bytes);

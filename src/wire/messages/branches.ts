@@ -29,12 +29,9 @@ export type BranchNews = z.output<typeof branchNews>;
 
 export const BRANCH_MESSAGES = {
   /** Names no branch, so that it can only speak for its sender. */
-  'branch-report': message(180, 'replica > replica', { health: openMap(health) }, { since: 8 }),
+  'branch-report': message(180, 'replica > replica', { health: openMap(health) }),
 
-  'branch-news': message(
-    181,
-    'replica > replica',
-    { branches: list(openMap(branchNews), LIMITS.branches) },
-    { since: 8 },
-  ),
+  'branch-news': message(181, 'replica > replica', {
+    branches: list(openMap(branchNews), LIMITS.branches),
+  }),
 };

@@ -21,7 +21,6 @@ import {
   optional,
   requestId,
   session,
-  since,
   stamp,
   text,
   timeoutMs,
@@ -70,10 +69,7 @@ export const requestedUpdate = {
 export const entries = list(entry, LIMITS.gossipRecords);
 
 /** Why a replica has declined an update, if the front end acts on that. */
-export const cause = since(
-  11,
-  optional(oneOf(['missing-row', 'causal-read', 'other-ordering', 'rollout'])),
-);
+export const cause = optional(oneOf(['missing-row', 'causal-read', 'other-ordering', 'rollout']));
 
 const result = fields({ of: forcedOutcome, timestamp, copies: whole(), latest: stamp });
 const refusal = fields({ code, message: longText });
@@ -103,7 +99,7 @@ export const FORCED_MESSAGES = {
     /** The number of replicas that have passed the update on. */
     hops: whole(1, 2),
     /** As in the update's body. */
-    sent: since(10, optional(digest)),
+    sent: optional(digest),
     trial,
   }),
 

@@ -10,27 +10,22 @@ export const cursor = text(LIMITS.cursorLength);
 /** One record with its result and keys can exceed a message, so a reply may take several. */
 const piece = { requestId, bytes: bytes(LIMITS.snapshotPartBytes), isLast: flag };
 
-const added = { since: 5 };
-
 export const HISTORY_MESSAGES = {
   /** Asks for the batch after a cursor, or for the oldest batch. The batch says whether it has passed `until`. */
-  'get-changes': message(
-    88,
-    RELAYED_REQUEST,
-    { requestId, after: nullable(cursor), until: nullable(timestamp) },
-    added,
-  ),
+  'get-changes': message(88, RELAYED_REQUEST, {
+    requestId,
+    after: nullable(cursor),
+    until: nullable(timestamp),
+  }),
   /** `isIdle` means that the batch has no records and is not the end, so another replica may have more. */
-  changes: message(89, RELAYED_REPLY, { ...piece, isIdle: flag }, added),
+  changes: message(89, RELAYED_REPLY, { ...piece, isIdle: flag }),
 
   /** Asks for the segment that precedes the sender's history, which begins at `before`. */
-  'get-segment': message(90, 'replica > replica', { requestId, before: cursor }, added),
-  segment: message(
-    91,
-    'replica > replica',
-    { ...piece, outcome: oneOf(['found', 'none', 'later']) },
-    added,
-  ),
+  'get-segment': message(90, 'replica > replica', { requestId, before: cursor }),
+  segment: message(91, 'replica > replica', {
+    ...piece,
+    outcome: oneOf(['found', 'none', 'later']),
+  }),
 };
 
 type Messages = MessagesOf<typeof HISTORY_MESSAGES>;

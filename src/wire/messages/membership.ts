@@ -16,7 +16,7 @@ import {
   optional,
   publicKey,
   requestId,
-  since,
+  flagOrFalse,
   text,
   timestamp,
   type ValueOf,
@@ -32,13 +32,13 @@ const hash = text(64);
 /** The snapshot and byte at which a download continues. Null asks for a new snapshot. */
 const resume = nullable(fields({ hash, offset: whole() }));
 /** The receiver accepts the SHA-256 with the last piece, so the sender need not read the snapshot first. */
-const isStreamed = since(4, flag, false);
+const isStreamed = flagOrFalse;
 const part = {
   hash,
   size: whole(),
   offset: whole(),
   bytes: bytes(LIMITS.snapshotPartBytes),
-  digest: since(4, optional(hash)),
+  digest: optional(hash),
 };
 
 export const MEMBERSHIP_MESSAGES = {
@@ -50,7 +50,7 @@ export const MEMBERSHIP_MESSAGES = {
     /** The front ends that are connected to the replica. */
     frontends,
     /** The sender is retired, and serves until its next identity can. `needed`: it has served during the cut (rule D12). */
-    standsIn: since(7, optional(oneOf(['idle', 'needed']))),
+    standsIn: optional(oneOf(['idle', 'needed'])),
   }),
 
   /** The front ends to which a client can fail over. */
@@ -76,7 +76,7 @@ export const MEMBERSHIP_MESSAGES = {
     isSettled: flag,
     finals,
     /** The cluster awaits the identity's updates, so the identity may accept more (rule D12). */
-    isAwaited: since(7, optional(flag)),
+    isAwaited: optional(flag),
   }),
 
   /** The primary asks an up-to-date backup to stand for election (rule H, Handing over). */
@@ -90,15 +90,14 @@ export const MEMBERSHIP_MESSAGES = {
   'backup-part': message(19, RELAYED_REPLY, { requestId, ...part }),
 
   /** Asks for the turn to copy the state, or grants it (rule A14). `name` is the sender's, and breaks a tie. */
-  'snapshot-turn': message(
-    122,
-    'replica > replica',
-    { step: oneOf(['ask', 'grant']), ticket: whole(), name },
-    { since: 4 },
-  ),
+  'snapshot-turn': message(122, 'replica > replica', {
+    step: oneOf(['ask', 'grant']),
+    ticket: whole(),
+    name,
+  }),
 
   /** The named replica is downloading the sender's snapshot, and will need all later records (rule A13). */
-  'hold-log': message(123, 'replica > replica', { name, forMs: whole() }, { since: 4 }),
+  'hold-log': message(123, 'replica > replica', { name, forMs: whole() }),
 
   // ---- Changes by an operator ----
 
@@ -111,7 +110,7 @@ export const MEMBERSHIP_MESSAGES = {
   }),
 
   /** Asks the primary to enrol a branch, or to revoke its credential (rules M3, M6). */
-  'set-credential': message(190, RELAYED_REQUEST, { requestId, ...CREDENTIAL }, { since: 8 }),
+  'set-credential': message(190, RELAYED_REQUEST, { requestId, ...CREDENTIAL }),
 
   /** The change is in force. An impossible change is declined like any other request. */
   'members-changed': message(26, RELAYED_REPLY, {
@@ -119,28 +118,23 @@ export const MEMBERSHIP_MESSAGES = {
     epoch: whole(1),
     message: longText,
     /** After a revocation: the newest revoked keys of that branch (rule M6). */
-    revokedKeys: since(10, optional(list(publicKey, LIMITS.credentials))),
+    revokedKeys: optional(list(publicKey, LIMITS.credentials)),
   }),
 
   /** Asks the replica `name` to replace its state with the state of `from` (rule C6). */
-  rebuild: message(106, RELAYED_REQUEST, { requestId, name, from: name }, { since: 4 }),
+  rebuild: message(106, RELAYED_REQUEST, { requestId, name, from: name }),
 
   /** The sender asks to be retired, provided that `donor` is still a member (rule C6). */
-  leave: message(107, 'replica > replica', { donor: memberId }, { since: 4 }),
+  leave: message(107, 'replica > replica', { donor: memberId }),
 
   /** Lists the unsettled updates of the replica `name` from an index on, or settles those with `ids` (rule D13). */
-  unsettled: message(
-    170,
-    [...RELAYED_REQUEST, 'replica > replica'],
-    {
-      requestId,
-      name,
-      action: oneOf(['list', 'resubmit', 'discard']),
-      ids: list(text(), LIMITS.unsettledBatch),
-      from: whole(),
-    },
-    { since: 7 },
-  ),
+  unsettled: message(170, [...RELAYED_REQUEST, 'replica > replica'], {
+    requestId,
+    name,
+    action: oneOf(['list', 'resubmit', 'discard']),
+    ids: list(text(), LIMITS.unsettledBatch),
+    from: whole(),
+  }),
 
   /** Declares a majority lost for good (rule F). Every member is in one of the two lists. */
   recover: message(27, RELAYED_REQUEST, {

@@ -15,18 +15,13 @@ export interface UpdateMark {
 const updateMark = fields<UpdateMark>({ session, n: whole(1), digest, position: whole() });
 
 export const OVERRUN_MESSAGES = {
-  overrun: message(
-    126,
-    'replica > replica',
-    {
-      update: updateMark,
-      /** `stuck` is the question, and the other values are answers. */
-      report: oneOf(['stuck', 'gave-up', 'executed', 'failed']),
-      /** The update that awaits a verdict at the sender. */
-      stuckAt: nullable(updateMark),
-    },
-    { since: 5 },
-  ),
+  overrun: message(126, 'replica > replica', {
+    update: updateMark,
+    /** `stuck` is the question, and the other values are answers. */
+    report: oneOf(['stuck', 'gave-up', 'executed', 'failed']),
+    /** The update that awaits a verdict at the sender. */
+    stuckAt: nullable(updateMark),
+  }),
 };
 
 export type OverrunMessage = MessagesOf<typeof OVERRUN_MESSAGES>['overrun'];

@@ -4,29 +4,22 @@ import { LIMITS } from '../../base/limits.js';
 import { message } from '../declaration.js';
 import { bytes, flag, whole } from '../fields.js';
 
-const added = { since: 7 };
-
 export const PACING_MESSAGES = {
   /** A part of a frame. The receiver answers with `receipt`. */
-  slice: message(
-    140,
-    [],
-    {
-      /** Counts the slices and marks of this connection. */
-      serial: whole(),
-      /** The position of the slice in its frame, from 0. */
-      index: whole(),
-      isLast: flag,
-      /** The joined slices are a frame in raw DEFLATE. */
-      isDeflated: flag,
-      /** Further slices wait at the sender. */
-      hasMore: flag,
-      bytes: bytes(LIMITS.sliceBytes),
-    },
-    added,
-  ),
+  slice: message(140, [], {
+    /** Counts the slices and marks of this connection. */
+    serial: whole(),
+    /** The position of the slice in its frame, from 0. */
+    index: whole(),
+    isLast: flag,
+    /** The joined slices are a frame in raw DEFLATE. */
+    isDeflated: flag,
+    /** Further slices wait at the sender. */
+    hasMore: flag,
+    bytes: bytes(LIMITS.sliceBytes),
+  }),
   /** Asks for a `receipt`. */
-  mark: message(141, [], { serial: whole() }, added),
+  mark: message(141, [], { serial: whole() }),
   /** Nothing up to this slice or mark is still in transit. */
-  receipt: message(142, [], { serial: whole() }, added),
+  receipt: message(142, [], { serial: whole() }),
 };

@@ -9,8 +9,7 @@ import { fixturesIn, openFixture } from './open-fixture.js';
 
 /** CI opens all data of the newest release, and the data that a kill has left of each other release. */
 const levelOf = (release: string, name: string): string =>
-  release === RELEASED.at(-1)?.[0] ||
-  /^(disk|disk-killed|tables-killed|kv-killed)(\.json)?$/.test(name)
+  release === RELEASED.at(-1) || /^(disk|disk-killed|tables-killed|kv-killed)(\.json)?$/.test(name)
     ? 'ci'
     : 'full';
 
@@ -27,7 +26,7 @@ export function testReleaseData(level: 'ci' | 'full'): void {
     await postgres?.close();
   });
 
-  for (const [release] of RELEASED.slice(1)) {
+  for (const release of RELEASED.slice(1)) {
     const folder = recorded(release);
     const fixtures = fixturesIn(folder);
     expect(fixtures, `${release} lacks fixtures: run "npm run record"`).to.have.length.above(5);

@@ -28,7 +28,7 @@ class Pair {
   readonly #changed: string[] = [];
   readonly replica = new TableNotices({
     scheduler: this.#scheduler,
-    links: { send: (_, message) => void this.inFlight.push(message), supports: () => true },
+    links: { send: (_, message) => void this.inFlight.push(message) },
     valueTimestamp: () => this.now,
     onReader: () => {},
     tracking: {
@@ -41,7 +41,7 @@ class Pair {
   });
 
   constructor() {
-    this.frontend.onReplicaUp(LINK, true);
+    this.frontend.onReplicaUp(LINK);
   }
 
   change(ranges: readonly string[]): void {
@@ -147,10 +147,11 @@ describe('followed ranges', () => {
     const notices: Notice[] = [];
     const reader = (notice: Notice): void => void notices.push(notice);
     pair.follow(['u/a/1'], reader);
-    pair.frontend.onChanged(LINK, { kind: 'table-changed', table: 'u', timestamp: null }, 0);
+    pair.frontend.onReplicaUp(LINK);
+    const notice = { kind: 'ranges-changed', serial: 1, names: ['u'], timestamp: null } as const;
+    pair.frontend.onChanged(LINK, notice, 0);
     expect(notices).to.have.length(1);
     expect(pair.frontend.noticesOf(['u/a/1'])).to.deep.equal(notices);
-    pair.frontend.onReplicaUp(LINK, true);
     expect(pair.inFlight.at(-1))
       .to.have.property('add')
       .that.includes('u')

@@ -1,7 +1,7 @@
 /** A front end and its cluster: finding replicas, following changes of the members, telling clients. */
 
 import { expect } from 'chai';
-import { HEARSAY_VERSION } from '../../../src/compat/capabilities.js';
+import { HEARSAY_VERSION } from '../../../src/compat/release.js';
 import { NEWEST_PROTOCOL } from '../../../src/wire/versions.js';
 import type { Name } from '../../../src/base/ids.js';
 import { SharedListener } from '../../../src/server/replica/lifecycle/shared-listener.js';

@@ -3,7 +3,7 @@
 import { FatalError, type HearsayError } from '../../../src/base/errors.js';
 import type { Name, SessionId } from '../../../src/base/ids.js';
 import { SeededRandom } from '../../../src/base/random.js';
-import { CLUSTER_VERSIONS } from '../../../src/compat/capabilities.js';
+import { CLUSTER_VERSIONS } from '../../../src/compat/release.js';
 import { Conversation } from '../../../src/server/shared/ask.js';
 import type { Import } from '../../../src/server/shared/initial-hash.js';
 import { foundedCluster, UNKNOWN_CLUSTER } from '../../../src/server/shared/handshake.js';

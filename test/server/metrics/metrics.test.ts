@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { LIMITS } from '../../../src/base/limits.js';
-import { Distribution, metricsOf, oldNames } from '../../../src/server/metrics/metric.js';
+import { Distribution, metricsOf } from '../../../src/server/metrics/metric.js';
 import { OperationMeter } from '../../../src/server/frontend/metrics.js';
 import { metricsAnswer } from '../../../src/server/process/metrics-registry.js';
 import { kv } from '../../../src/services/kv/kv.js';
@@ -21,7 +21,6 @@ describe('metrics', () => {
         ]),
         gauge('waiting', 'Who waits.', () => 2),
         histogram('took_seconds', 'Time.', () => took),
-        ...oldNames<{ sentBytes: number }>({ sentBytes: 'sent_bytes_total' }),
       ],
       async () => ({ figures: { sentBytes: 7 } }),
     );
@@ -42,9 +41,6 @@ describe('metrics', () => {
       'took_seconds_bucket{le="+Inf",process="rm-1"} 4',
       'took_seconds_sum{process="rm-1"} 4.35',
       'took_seconds_count{process="rm-1"} 4',
-      '# HELP hearsay_sent_bytes Old name, still supported: prefer sent_bytes_total.',
-      '# TYPE hearsay_sent_bytes gauge',
-      'hearsay_sent_bytes{process="rm-1"} 7',
     ]);
   });
 });

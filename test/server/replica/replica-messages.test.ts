@@ -16,7 +16,6 @@ const FROM_FRONTENDS: readonly MessageKind[] = [
     'watch-frontends',
     'events',
     'follow-ranges',
-    'follow-table',
     'get-backup',
     'get-failed-updates',
     'inspect',

@@ -8,13 +8,11 @@ import {
   decodeSignature,
   missingPart,
   obstacle,
-  outlineOf,
   type Signature,
   signatureOf,
 } from '../../../src/server/shared/signatures/signature.js';
 import { defineUpdate } from '../../../src/engine/contract/contract.js';
 import { defineService, type Service } from '../../../src/engine/service/define.js';
-import { serviceByName } from '../../../src/services/registry.js';
 
 function serviceWith(value: z.ZodType, found?: z.ZodObject): Service {
   const lookup = found === undefined ? {} : { lookup: { found, look: async () => ({}) } };
@@ -122,12 +120,5 @@ describe('the signature of a service', () => {
     const large = signature(z.enum(Array.from({ length: 3000 }, () => random.nonce(12))));
     expect(large.bytes.length).to.be.at.most(LIMITS.signatureBytes);
     expect(large.operations.get('put')?.args.properties).to.deep.equal({ value: {} });
-  });
-
-  it('lacks nothing in the outline that an earlier release gives of the same service', () => {
-    for (const service of ['kv', 'movies', 'hungry'].map(serviceByName)) {
-      const outline = outlineOf(service.version, service.operations);
-      expect(outline && missingPart(outline, signatureOf(service))).to.equal(null);
-    }
   });
 });

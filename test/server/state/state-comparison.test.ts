@@ -24,7 +24,6 @@ class SlowReplica {
   readonly usedBytes = 0;
   isHeld = false;
   readMs: number;
-  readonly received = new Set<string>();
   #progressMs = 0;
   readonly #name: string;
 
@@ -71,10 +70,8 @@ class SlowReplica {
         send: (link, message) => {
           this.sent++;
           const peer = cluster.replicas[link];
-          peer?.received.add(message.kind);
           scheduler.after(1, () => peer?.comparison.onMessage(number, message));
         },
-        supports: (link) => !cluster.older.has(link) && !cluster.older.has(number),
       },
       loop: { fail: (error) => expect.fail(String(error)) },
     });
@@ -121,8 +118,6 @@ class SlowReplica {
 class Cluster {
   readonly scheduler = new VirtualScheduler();
   readonly readMs: number;
-  /** The replicas that speak protocol 4. */
-  readonly older = new Set<number>();
   readonly replicas: readonly SlowReplica[];
 
   constructor(readMs: number, definitions = ['v1', 'v1', 'v1']) {
@@ -185,17 +180,6 @@ describe('comparing states', () => {
     cluster.run(10, 'idle');
     expect(cluster.replicas.map(({ copies }) => copies)).to.deep.equal([0, 0, 0]);
     for (const { differing } of cluster.replicas) expect(differing).to.have.length(2);
-  });
-
-  it('offers no cut to a replica of protocol 4, and compares with it in a lull', () => {
-    const cluster = new Cluster(2000);
-    cluster.older.add(2);
-    cluster.run(1000, 'busy');
-    const differing = (): string[][] => cluster.replicas.map((replica) => replica.differing);
-    expect(differing()).to.deep.equal([['rm-1'], ['rm-0'], []]);
-    expect([...(cluster.replicas[2]?.received ?? [])]).to.deep.equal(['state-check']);
-    cluster.run(500, 'idle');
-    expect(differing().flat()).to.have.length(6);
   });
 
   for (const load of ['busy', 'idle'] as const) {

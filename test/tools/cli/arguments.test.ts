@@ -266,11 +266,10 @@ describe('reading a command line', () => {
       join: ['a:1', 'b:2'],
       clusterId: 'c',
     },
-    [`${PLAIN} --ephemeral --join a:1 --replace --versions 1,2`]: {
+    [`${PLAIN} --ephemeral --join a:1 --replace`]: {
       ...FOUNDED,
       join: ['a:1'],
       replace: true,
-      versions: [1, 2],
     },
     // Members that miss it come by themselves.
     [`${PLAIN} --ephemeral --init --replace`]: { ...FOUNDED, init: true, replace: true },

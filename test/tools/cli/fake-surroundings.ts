@@ -105,7 +105,7 @@ export function fakeClient(change: Partial<BackupClient> = {}): BackupClient {
     watchQuery: () => {
       throw new Error('nothing is watched here');
     },
-    update: async () => ({ result: null, copies: 2, timestamp }),
+    update: async () => ({ id: 'session:1', result: null, copies: 2, timestamp }),
     prepare: () => Promise.reject(new Error('no prepared update was expected')),
     send: () => Promise.reject(new Error('no prepared update was expected')),
     status: async () => ({

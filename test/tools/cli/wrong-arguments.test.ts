@@ -95,9 +95,6 @@ describe('reading a wrong command line', () => {
     [`${REPLICA} rm-1=h:1 --ephemeral --init`]: '--members cannot be combined with --init',
     [`${REPLICA} rm-1=h:1 --ephemeral --replace`]: '--members cannot be combined with --replace',
     [`${PLAIN} --ephemeral --replace`]: 'replica needs --init, --join, --discover or --members',
-    [`${PLAIN} --ephemeral --join h:1 --versions 2,1`]:
-      'the highest of --versions must be a whole number from 2 to 1000, not "1"',
-    [`${PLAIN} --ephemeral --join h:1 --versions 1,2,3`]: 'not "1,2,3"',
     toString: 'there is no command "toString"',
     [`${FRONTEND} --join h:1 --tls-ca c`]: 'TLS needs both --tls-cert and --tls-key',
     [FRONTEND]: 'frontend needs --join, --discover or --members',

@@ -193,7 +193,7 @@ export class FakeClient implements ExperimentClient {
       if (operation === 'rate') this.ratings.set(Number(movieId), Number(rating));
       this.#spread(operation);
       for (const onMove of this.#movers) onMove();
-      return { result, copies: 2, timestamp: this.timestamp };
+      return { id: 'session:1', result, copies: 2, timestamp: this.timestamp };
     });
   };
 

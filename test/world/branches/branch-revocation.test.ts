@@ -106,14 +106,4 @@ describe('revoking a branch', () => {
         'this key was revoked as the credential of br-1',
       );
   });
-
-  it('enrols no branch while a replica of 0.3.0 could not read the entry', async () => {
-    scene = new BranchScene({ replicas: 1, branches: 0 });
-    scene.world.replica('rm-1').versions = [1, 5];
-    await scene.world.start();
-    operator = (await scene.clientAt('rm-1')) as BackupClient;
-    expect(await scene.failureOf(operator.setCredential(SHOP, KEY))).to.include({
-      code: 'VERSION',
-    });
-  });
 });

@@ -6,7 +6,7 @@ import { TappedTransport } from '../../../lab/sim/hosts/tapped-transport.js';
 import type { WorldInit } from '../../../lab/sim/world.js';
 import type { BackupClient } from '../../../src/client/api.js';
 import { listFailed, resolveFailed } from '../../../src/client/admin/failed-updates.js';
-import { CLUSTER_VERSIONS, RELEASES } from '../../../src/compat/capabilities.js';
+import { CLUSTER_VERSIONS, RELEASES } from '../../../src/compat/release.js';
 import { defineService, type Service } from '../../../src/engine/service/define.js';
 import { statusTable } from '../../../src/tools/lines/status-table.js';
 import type { Message } from '../../../src/wire/messages.js';

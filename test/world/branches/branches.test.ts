@@ -147,7 +147,7 @@ describe('a branch', function () {
         (line) => void warnings.push(line),
       );
       results.noteAnswer({ value: 1, guarantee: 'causal', timestamp: {} });
-      await world.until(results.noteUpdate({ result: null, copies: 1, timestamp: {} }));
+      await world.until(results.noteUpdate({ id: '', result: null, copies: 1, timestamp: {} }));
       return warnings;
     };
     expect(await warningsAt('br-1')).to.deep.equal([]);

@@ -7,7 +7,7 @@ import { type Backup, backUp } from '../../../lab/sim/scenarios/restore.js';
 import type { WorldInit } from '../../../lab/sim/world.js';
 import { LIMITS } from '../../../src/base/limits.js';
 import type { BackupClient, Client } from '../../../src/client/api.js';
-import { CLUSTER_VERSIONS } from '../../../src/compat/capabilities.js';
+import { CLUSTER_VERSIONS } from '../../../src/compat/release.js';
 import type { DiskReading } from '../../../src/server/replica/disk/disk-reserve.js';
 import { absenceNotes } from '../../../src/client/status/member-notes.js';
 import type { StoredIdentity } from '../../../src/server/storage/memory-storage.js';

@@ -2,7 +2,7 @@
 
 import { expect } from 'chai';
 import type { WorldInit } from '../../../lab/sim/world.js';
-import { CLUSTER_VERSIONS } from '../../../src/compat/capabilities.js';
+import { CLUSTER_VERSIONS } from '../../../src/compat/release.js';
 import { defineService, inputOfService, type Service } from '../../../src/engine/service/define.js';
 import type { TableDefinitions } from '../../../src/engine/merged/definition.js';
 import { library } from '../../engine/recorded/library-service.js';

@@ -4,11 +4,8 @@ import { expect } from 'chai';
 import { shrinks } from '../../../lab/sim/checks/liveness.js';
 import type { ReplicaHost } from '../../../lab/sim/hosts/replica-host.js';
 import type { WorldInit } from '../../../lab/sim/world.js';
-import type { Name } from '../../../src/base/ids.js';
 import { LIMITS } from '../../../src/base/limits.js';
 import type { Client } from '../../../src/client/api.js';
-import { Conversation } from '../../../src/server/shared/ask.js';
-import { clusterOf } from '../../../src/server/shared/handshake.js';
 import { kv } from '../../../src/services/kv/kv.js';
 import { between, cut } from '../crowd.js';
 import { World } from '../world.js';
@@ -88,57 +85,6 @@ describe('a cluster from --members', function () {
     await world.until(shrinks(world));
     await add(client, 2 * LOG_LIMIT);
     expect(await count(client)).to.equal(3 * LOG_LIMIT);
-  });
-
-  it('forms only when its last member is upgraded', async () => {
-    create();
-    const last = world.replica('rm-3');
-    last.versions = [1, 2];
-    await world.start();
-    const client = await world.client();
-    await add(client, 3);
-    // Its origin must be closed later, although no configuration ever names the identity.
-    await wipe(world.replica('rm-2'));
-    await world.until(world.replica('rm-2').start());
-    expect(await failureOf(world.until(client.retire('rm-1')))).to.contain('rm-3 to be upgraded');
-    expect(world.membershipCounts.configurations).to.equal(0);
-    await world.until(last.shutDown());
-    last.versions = [1, 3];
-    await world.until(last.start());
-    await formed();
-    expect((await world.until(shrinks(world))).problem).to.equal(null);
-    expect(await count(client)).to.equal(3);
-  });
-
-  it('waits for a front end of protocol 3, and rejects it later', async () => {
-    async function greet({ address }: ReplicaHost): Promise<Conversation> {
-      const link = new Conversation(
-        await world.network.transport('old').dial(address),
-        world.scheduler,
-      );
-      link.say({
-        ...{
-          kind: 'hello',
-          role: 'frontend',
-          protocol: [3, 3],
-          name: 'fe-old' as Name,
-          address: '',
-        },
-        cluster: clusterOf(kv, ['rm-1', 'rm-2', 'rm-3']),
-        operations: [],
-      });
-      return link;
-    }
-    create({ tuning: { formingMs: 2000 } });
-    await world.start();
-    const links = await world.until(Promise.all(world.replicas.map(greet)));
-    await world.run(4000);
-    expect(world.membershipCounts.configurations).to.equal(0);
-    for (const link of links) link.close('upgrading');
-    await formed();
-    await world.run(1000);
-    const late = await world.until(greet(world.replica('rm-1')));
-    expect(await world.until(late.hear(1000))).to.include({ kind: 'rejected', code: 'VERSION' });
   });
 
   it('survives a crash of all, and the loss of any member, when one disk knows of epoch 2', async () => {

@@ -15,8 +15,6 @@ const REST_MS = 20_000;
 type SceneInit = Partial<WorldInit> & {
   /** The workers require two copies of most updates. @default true */
   readonly isCareful?: boolean;
-  /** Cluster versions that the replicas can run. */
-  readonly versions?: readonly [number, number];
 };
 
 class MembershipScene {
@@ -63,12 +61,11 @@ class MembershipScene {
 export const inScenes = (
   seeds: readonly number[],
   replicas: number,
-  { isCareful = true, versions, ...init }: SceneInit,
+  { isCareful = true, ...init }: SceneInit,
   test: (scene: MembershipScene, seed: number) => Promise<void>,
 ): Promise<void> =>
   forSeeds(seeds, async (seed) => {
     const world = new World({ seed, service: kv, replicas, frontends: 2, trace: false, ...init });
-    for (const host of world.replicas) host.versions = versions ?? host.versions;
     await world.start();
     const scene = new MembershipScene(world, seed, isCareful);
     await test(scene, seed);

@@ -1,28 +1,28 @@
 /** Replicas are upgraded one at a time, under load (rules I). */
 
 import { expect } from 'chai';
-import { CLUSTER_VERSIONS } from '../../../src/compat/capabilities.js';
+import { CLUSTER_VERSIONS } from '../../../src/compat/release.js';
 import { inScenes } from './membership-scene.js';
 
-const [, NEWEST] = CLUSTER_VERSIONS;
+const [OLDEST, NEWEST] = CLUSTER_VERSIONS;
 
 describe('a rolling upgrade', function () {
   this.timeout(60_000);
 
   it('raises the cluster version only once all members can run it', () =>
-    inScenes([1], 3, { isCareful: false, versions: [1, 1] }, async (scene) => {
+    inScenes([1], 3, { isCareful: false }, async (scene) => {
       const { world, crowd } = scene;
       const allRun = (version: number): boolean =>
         world.replicas.every(({ driver }) => driver?.report(false)['clusterVersion'] === version);
       for (const host of world.replicas) {
-        expect(allRun(1), `before ${host.name}`).to.equal(true);
-        host.versions = CLUSTER_VERSIONS;
+        expect(allRun(NEWEST), `before ${host.name}`).to.equal(true);
+        host.versions = [OLDEST, NEWEST + 1];
         await world.until(host.shutDown());
         await world.until(host.start());
         await world.until(scene.becomes('its catch-up', () => host.driver?.isCounted === true));
         await world.until(crowd.work(500));
       }
-      await world.until(scene.becomes('the newest version', () => allRun(NEWEST)));
+      await world.until(scene.becomes('the next version', () => allRun(NEWEST + 1)));
     }));
 
   it('admits no replica that cannot run the cluster version', () =>

@@ -3,10 +3,7 @@
 import { expect } from 'chai';
 import { TappedTransport } from '../../../lab/sim/hosts/tapped-transport.js';
 import { LIMITS } from '../../../src/base/limits.js';
-import { CLUSTER_VERSIONS } from '../../../src/compat/capabilities.js';
-import { kv } from '../../../src/services/kv/kv.js';
 import { between, cut, expectRest, mend } from '../crowd.js';
-import { sessionNumber } from '../raw-frontend.js';
 import { startWorld, World } from '../world.js';
 
 let world: World;
@@ -121,44 +118,6 @@ describe('the origins of earlier starts', function () {
     world.network.mendAll();
     await world.until((await world.client()).retire('rm-3'));
     await addAt('rm-1');
-    await expectAllCounted();
-  });
-});
-
-describe('a cluster of an earlier release whose members never all meet', function () {
-  this.timeout(60_000);
-  const STARTS = 30;
-  afterEach(() => world.close());
-
-  it('drops the origins of its earlier starts after an upgrade', async () => {
-    world = new World({ seed: 1, service: kv, trace: false, replicas: 3, frontends: 1 });
-    for (const host of world.replicas) host.versions = [1, 4];
-    await world.start();
-    acknowledged = 0;
-    for (const name of ['rm-2', 'rm-3']) await world.until(world.crash(name));
-    while (acknowledged < STARTS) {
-      const frontend = await world.rawFrontend('rm-1');
-      const session = sessionNumber(++acknowledged);
-      await world.until(frontend.update('add', { key: 'visits', amount: 1 }, { session }));
-      await world.until(world.crash('rm-1'));
-      await world.until(world.startReplica('rm-1'));
-    }
-    await world.until(world.startReplica('rm-2'));
-    await world.run(5000);
-    expect(originsAt('rm-2')).to.have.length(STARTS);
-    for (const host of world.replicas) host.versions = CLUSTER_VERSIONS;
-    await restart('rm-1');
-    for (const [closing, opening] of [
-      ['rm-2', 'rm-3'],
-      ['rm-3', 'rm-2'],
-      ['rm-2', 'rm-3'],
-    ] as const) {
-      await world.until(world.crash(closing));
-      await world.until(world.startReplica(opening));
-      await world.run(20_000);
-      await addAt(opening);
-    }
-    expect(originsAt('rm-1')).to.have.length.below(5);
     await expectAllCounted();
   });
 });

@@ -1,7 +1,6 @@
 /** Latency across regions in virtual time, and the choice of copies (rules A20, A21). */
 
 import { expect } from 'chai';
-import { TappedTransport } from '../../../lab/sim/hosts/tapped-transport.js';
 import type { WorldInit } from '../../../lab/sim/world.js';
 import type { HearsayError } from '../../../src/base/errors.js';
 import type { Client } from '../../../src/client/api.js';
@@ -238,26 +237,6 @@ describe('a cluster across regions', function () {
       const error = await errorOf(client.update('set', world.entry()));
       expect(error).to.include({ code: 'INVALID', definite: true });
       expect(error.message).to.contain('--zone');
-    });
-
-    it('sends no update to a front end that would ignore the option', async () => {
-      await start([1, 2], {
-        wrapTransport: (host, inner) =>
-          host !== 'fe-1'
-            ? inner
-            : new TappedTransport(inner, {
-                change: (message) =>
-                  message.kind === 'hello' && 'clockMs' in message
-                    ? { ...message, protocol: [3, 3] }
-                    : message,
-              }),
-      });
-      const client = await world.clientIn(1, { minZones: 2 });
-      expect(await errorOf(client.update('set', { key: 'k', value: 1 }))).to.include({
-        code: 'VERSION',
-        definite: true,
-      });
-      expect(await world.until(client.query('get', { key: 'k' }))).to.include({ value: null });
     });
   });
 

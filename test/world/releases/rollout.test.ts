@@ -1,7 +1,7 @@
 /** A new version of a service rolls out, one machine with its replica and front end at a time (rules I). */
 
 import { expect } from 'chai';
-import { HEARSAY_VERSION } from '../../../src/compat/capabilities.js';
+import { HEARSAY_VERSION } from '../../../src/compat/release.js';
 import { z } from 'zod';
 import type { FrontendHost } from '../../../lab/sim/hosts/frontend-host.js';
 import { TappedTransport } from '../../../lab/sim/hosts/tapped-transport.js';
@@ -10,7 +10,6 @@ import { HearsayError } from '../../../src/base/errors.js';
 import type { Client } from '../../../src/client/api.js';
 import { statusTable } from '../../../src/tools/lines/status-table.js';
 import { Api } from '../../../src/server/http/api.js';
-import { OTHER_KEYS } from '../../../src/server/replica/metadata.js';
 import { defineService, type Service } from '../../../src/engine/service/define.js';
 import type { Message } from '../../../src/wire/messages.js';
 import { ask } from '../../server/api/support.js';
@@ -272,50 +271,19 @@ describe('the roll-out of a service', function () {
     const change = (message: Message): Message => {
       if (message.kind !== 'hello' || (message.role !== 'replica' && message.role !== 'frontend'))
         return message;
-      const { hearsayVersion: _, ...unnamed } = message;
       if (message.name.endsWith('-2')) return { ...message, hearsayVersion: '7.0.0' };
-      return message.name.endsWith('-3') ? { ...unnamed, protocol: [3, 5] } : message;
+      return message.name.endsWith('-3') ? { ...message, hearsayVersion: '7.1.0' } : message;
     };
     await begin(1, {
       wrapTransport: (_, inner) => new TappedTransport(inner, { change }),
     });
     const status = await world.until((await world.client(['fe-1'])).status());
-    const versions = [HEARSAY_VERSION, '7.0.0', '0.1.0'];
+    const versions = [HEARSAY_VERSION, '7.0.0', '7.1.0'];
     for (const processes of [status.members, status.frontends])
       expect(processes.map(({ hearsayVersion }) => hearsayVersion)).to.deep.equal(versions);
     expect(statusTable('till', status).match(/^hearsay .*/gm)).to.deep.equal(
       versions.map((version, index) => `hearsay ${version}: rm-${index + 1}, fe-${index + 1}`),
     );
-  });
-
-  it('learns from the front ends of an earlier release what its replicas can execute', async () => {
-    const earlier = new Set(['rm-1', 'fe-1', 'rm-2', 'fe-2', 'rm-3', 'fe-3']);
-    const unsigned = (message: Message): Message => {
-      if (message.kind !== 'hello' || !('signature' in message)) return message;
-      const { signature: _, known: __, ...rest } = { known: null, ...message };
-      return rest.role === 'replica' ? rest : { ...rest, operations: firstTill.operations };
-    };
-    const change = (host: string) => (message: Message) =>
-      earlier.has(host) ? unsigned(message) : message;
-    await begin(1, {
-      wrapTransport: (host, inner) => new TappedTransport(inner, { change: change(host) }),
-    });
-    await world.crash('rm-1');
-    world.replica('rm-1').disk?.metadata.delete(OTHER_KEYS.signatures);
-    for (const host of ['rm-1', 'fe-1']) earlier.delete(host);
-    for (const restarts of [false, true]) {
-      if (restarts) for (const name of ['fe-2', 'fe-3']) world.crashFrontend(name);
-      await run(1, secondTill);
-      const client = await world.client(['fe-1'], { user: 'ann' });
-      for (const [operation, args] of NEW_UPDATES.slice(0, 3)) {
-        const { code, definite, message } = await failureOf(update(client, operation, args));
-        expect([code, definite]).to.deep.equal(['VERSION', true]);
-        expect(message).to.include('upgrade or retire rm-2, rm-3');
-      }
-      for (const [operation, args] of OLD_UPDATES) await update(client, operation, args);
-      await world.until(client.query('count'));
-    }
-    await expectRest(world, 20_000);
   });
 
   describe('once a new update is in use', () => {

@@ -9,9 +9,8 @@ import { startWorld } from '../world.js';
 const ONE = { key: 'sold', amount: 1 };
 
 /** Lets a session send its second update under its first id. Returns the outcome, and the count afterwards. */
-async function repeatId(sender: { isStored?: true }, protocol: number) {
+async function repeatId(sender: { isStored?: true }) {
   const change = (message: Message): Message => {
-    if (message.kind === 'hello') return { ...message, protocol: [3, protocol] };
     const isSecond =
       message.kind === 'client-update' && message.n === 2 && message.args['key'] === ONE.key;
     return isSecond ? { ...message, n: 1, answered: 0, ...sender } : message;
@@ -45,14 +44,10 @@ describe('a compacted id with a later stamp', function () {
   this.timeout(60_000);
 
   it('is INVALID from a client that has resumed', async () => {
-    expect(await repeatId({}, 8)).to.deep.equal(['INVALID', 1]);
+    expect(await repeatId({})).to.deep.equal(['INVALID', 1]);
   });
 
-  it('is acknowledged for a store, also if its session has the form of 0.2.0', async () => {
-    expect(await repeatId({ isStored: true }, 8)).to.deep.equal(['acknowledged', 1]);
-  });
-
-  it('is acknowledged for a store at a front end of 0.3.0', async () => {
-    expect(await repeatId({ isStored: true }, 7)).to.deep.equal(['acknowledged', 1]);
+  it('is acknowledged for a store', async () => {
+    expect(await repeatId({ isStored: true })).to.deep.equal(['acknowledged', 1]);
   });
 });

@@ -9,7 +9,7 @@ import type { SharedKey } from '../shared-keys.js';
 /** The old public key, the new public key, and the old key's signature. */
 export type Succession = readonly [string, string, string];
 
-/** A comment, because earlier releases read the same file. */
+/** A comment, because the same file holds the keys. */
 const LINE = /^# keep for closed branches: ([\w-]{43}) ([\w-]{43}) ([\w-]{86})$/;
 
 export function successionLine(old: SharedKey, next: SharedKey): string {

@@ -1,6 +1,6 @@
 /** The revoked keys of branches in the cluster's key file, which a restore does not turn back (rule M6). */
 
-/** A comment, so that earlier releases still read the file. */
+/** A comment, because the same file holds the keys. */
 export const revokedKeyLine = (branch: string, publicKey: string): string =>
   `# revoked branch ${branch} ${publicKey}`;
 

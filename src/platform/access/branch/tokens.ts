@@ -1,5 +1,5 @@
 /**
- * Lets a branch verify the office's tokens without a key that signs them (rule M5). Earlier releases need HS256, so a token
+ * Lets a branch verify the office's tokens without a key that signs them (rule M5). The office verifies HS256, so a token
  * has two signatures over one payload. The header parameter `branch` holds the second signature, made with EdDSA.
  */
 
@@ -32,8 +32,9 @@ export function withBranchSignature(
   const key = keys.find(({ id }) => id === kid);
   if (key === undefined) return null;
   if (typeof branch !== 'string') {
-    const cause = 'a branch with a credential cannot verify a token of hearsay 0.3.0 or earlier';
-    throw new HearsayError('UNAUTHORIZED', `${cause}: make a new token with this release`);
+    const cause =
+      'a branch with a credential cannot verify a token that lacks the signature for branches';
+    throw new HearsayError('UNAUTHORIZED', `${cause}: make a new token with hearsay`);
   }
   const [, payload = ''] = token.split('.');
   return { token: `${signedPart(key.id, payload)}.${branch}`, key: publicKeyObject(key.publicKey) };

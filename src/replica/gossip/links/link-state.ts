@@ -59,7 +59,7 @@ export class Stream {
 
 /** The offers, pulls and data in transit (rule A36). */
 export class Transfers {
-  /** False for an older peer. Every other connection begins paced. */
+  /** True if the connection began paced. */
   readonly takesOffers: boolean;
   /** The encoded bytes that reach the peer in a few seconds. Null if the connection is not paced. */
   batchBytes: number | null;

@@ -15,7 +15,7 @@ import { type Turn, wakeBy } from '../turn.js';
 /** A gossip message that is not acknowledged after this long counts as lost. */
 const ACKNOWLEDGEMENT_TIMEOUT_MS = 1000;
 
-/** The weight that 64 kbit/s carry in a millisecond. An older peer reports no progress within a message. */
+/** The weight that 64 kbit/s carry in a millisecond. An unpaced link reports no progress within a message. */
 const THIN_WEIGHT_A_MS = 24;
 
 /** Repairs each link once a period, and sends what a pause has held back. */

@@ -22,7 +22,7 @@ interface Followed {
   readonly notices: Map<LinkId | 'forget', Notice>;
 }
 
-/** A replica that follows ranges. Messages in both directions have serials, so that a loss shows. */
+/** Messages in both directions have serials, so that a loss shows. */
 interface Replica {
   readonly link: LinkId;
   sent: number;
@@ -36,10 +36,7 @@ export class FollowedTables {
   serial = 0;
   readonly #links: Pick<Links, 'send'>;
   readonly #replicas = new Map<LinkId, Replica>();
-  /** The replicas that know only whole tables. */
-  readonly #olderReplicas = new Set<LinkId>();
   readonly #followed = new Map<string, Followed>();
-  readonly #groupings = new Set<string>();
 
   constructor(links: Pick<Links, 'send'>) {
     this.#links = links;
@@ -66,17 +63,12 @@ export class FollowedTables {
       if (added.length > 0) for (const add of inBatches(added)) this.#send(replica, add, []);
       if (dropped.length > 0) for (const drop of inBatches(dropped)) this.#send(replica, [], drop);
     }
-    for (const name of [...added, ...dropped]) {
-      if (groupingOf(name) !== name) continue;
-      for (const link of this.#olderReplicas) this.#followTable(link, tableOf(name));
-    }
   }
 
   /** Returns whether the name had no reader. */
   #join(reader: Reader, name: string): boolean {
     if (this.#followed.get(name)?.readers.add(reader) !== undefined) return false;
     this.#followed.set(name, { readers: new Set([reader]), notices: new Map() });
-    if (groupingOf(name) === name) this.#groupings.add(name);
     return true;
   }
 
@@ -85,7 +77,6 @@ export class FollowedTables {
     const readers = this.#followed.get(name)?.readers;
     if (readers?.delete(reader) !== true || readers.size > 0) return false;
     this.#followed.delete(name);
-    this.#groupings.delete(name);
     return true;
   }
 
@@ -98,15 +89,9 @@ export class FollowedTables {
     return [...notices];
   }
 
-  onChanged(
-    link: LinkId,
-    message: MessageOf<'ranges-changed' | 'table-changed'>,
-    atMs: number,
-  ): void {
-    const { timestamp } = message;
-    if (message.kind === 'ranges-changed' && !this.#isNew(link, message.serial)) return;
-    const names =
-      message.kind === 'ranges-changed' ? message.names : this.#groupingsOf(message.table);
+  onChanged(link: LinkId, message: MessageOf<'ranges-changed'>, atMs: number): void {
+    const { names, timestamp } = message;
+    if (!this.#isNew(link, message.serial)) return;
     const notice = { serial: ++this.serial, atMs, timestamp };
     for (const name of names) {
       const followed = this.#followed.get(name);
@@ -134,15 +119,9 @@ export class FollowedTables {
       this.#send(replica, [], []);
       replica.losses = 0;
     }
-    // An older replica repeats its last notice of each table. `onChanged` skips those that had arrived.
-    for (const link of this.#olderReplicas) this.#followTables(link);
   }
 
-  onReplicaUp(link: LinkId, knowsRanges: boolean): void {
-    if (!knowsRanges) {
-      this.#olderReplicas.add(link);
-      return this.#followTables(link);
-    }
+  onReplicaUp(link: LinkId): void {
     const replica = this.#replicas.get(link) ?? { link, sent: 0, received: 0, losses: 0 };
     this.#replicas.set(link, replica);
     if (this.#followed.size > 0) this.#followAll(replica);
@@ -150,7 +129,6 @@ export class FollowedTables {
 
   onReplicaDown(link: LinkId): void {
     this.#replicas.delete(link);
-    this.#olderReplicas.delete(link);
     for (const { notices } of this.#followed.values()) notices.delete(link);
   }
 
@@ -162,21 +140,5 @@ export class FollowedTables {
   #send(replica: Replica, add: readonly string[], drop: readonly string[], replaces = false): void {
     const serial = ++replica.sent;
     this.#links.send(replica.link, { kind: 'follow-ranges', serial, replaces, add, drop });
-  }
-
-  #followTables(link: LinkId): void {
-    for (const table of new Set([...this.#groupings].map(tableOf))) this.#followTable(link, table);
-  }
-
-  #followTable(link: LinkId, table: string): void {
-    this.#links.send(link, {
-      kind: 'follow-table',
-      table,
-      on: this.#groupingsOf(table).length > 0,
-    });
-  }
-
-  #groupingsOf(table: string): string[] {
-    return [...this.#groupings].filter((grouping) => tableOf(grouping) === table);
   }
 }

@@ -8,7 +8,7 @@ import { LIMITS } from '../../../base/limits.js';
 import type { TrackedAnswer, TrackedFailure } from '../../../frontend/events.js';
 import type { Scheduler, TimerHandle } from '../../../platform/ports/scheduler.js';
 import type { LinkId } from '../../../platform/runtime/links.js';
-import { POLL_MS, QueryPace } from '../../../platform/runtime/query-pace.js';
+import { QueryPace } from '../../../platform/runtime/query-pace.js';
 import { VectorTimestamp } from '../../../timestamp/vector-timestamp.js';
 import type { Answered, ClientQuery, Failed } from '../../../wire/messages.js';
 import { answerDigestOf } from './answer-digest.js';
@@ -18,6 +18,9 @@ import type { Moves } from './moves.js';
 
 /** The least time of a run for which no request waits. */
 const RUN_TIMEOUT_MS = 10_000;
+
+/** An answer whose tables are unknown is checked this often. */
+const POLL_MS = 5000;
 
 /** An answer from a lagging replica is checked this often, for this long after the change that it lacks. */
 const LAG_POLL_MS = 1000;
@@ -217,8 +220,7 @@ export class SharedQuery {
       const basis = outcome.kind === 'failed' ? outcome.basis : outcome;
       this.#follow(basis?.tables);
       this.#timestamp = basis?.timestamp ?? VectorTimestamp.zero;
-      // A refusal is polled too, because a replica of 0.2.0 names only some of its ranges.
-      const pollAtMs = answer?.tables === undefined ? nowMs + POLL_MS : Infinity;
+      const pollAtMs = basis?.tables === undefined ? nowMs + POLL_MS : Infinity;
       this.#dueAtMs = Math.min(this.#dueAtMs, pollAtMs, this.#dueAfter(run, nowMs));
       this.#notify(this.#hasLagged(answer, nowMs) ? null : result);
       for (const [watcher, asked] of served) this.#serve(watcher, asked, result);
@@ -287,7 +289,7 @@ export class SharedQuery {
     this.#plan();
   };
 
-  /** If the tables are unknown, as in an older replica's answer, every update counts as a change. */
+  /** If the tables are unknown, as when a query has read too many, every update counts as a change. */
   #follow(tables: readonly string[] | undefined): void {
     this.#host.tables.move(this.#onNotice, this.#tables, tables ?? []);
     this.#tables = tables ?? [];

@@ -7,7 +7,6 @@ import { causalPart } from '../../../timestamp/vector-timestamp.js';
 import { isBranch, isListed } from '../../../replica/questions.js';
 import { positionOfSnapshot } from '../../../wire/history/cursor.js';
 import { encodeBatch } from '../../../wire/history/batch.js';
-import { withHiddenMarks } from '../../../wire/history/hidden-mark.js';
 import { Positions } from '../../../wire/history/position.js';
 import type { Segment } from '../../../wire/history/segment.js';
 import type { ReplicaState, SnapshotState } from '../../../replica/state.js';
@@ -124,7 +123,7 @@ export class ChangeFeed implements DriverPart {
     try {
       const batch = await this.#batchFor(link, request);
       const isIdle = batch.entries.length === 0 && !batch.isEnd;
-      // An archiver never follows. Its batches keep the marks, because release 0.4.0 would replay them with other numbers.
+      // An archiver never follows.
       const isFollower = request.until === null;
       const entries = isFollower ? batch.entries.map(forFollower) : batch.entries;
       for (const piece of splitReply(encodeBatch({ ...batch, entries })))
@@ -178,6 +177,8 @@ export class ChangeFeed implements DriverPart {
   }
 }
 
-/** A follower needs no writes, and an earlier release could not read them. */
-const forFollower = (entry: HistoryEntry): HistoryEntry =>
-  withHiddenMarks({ ...entry, record: withoutFields(entry.record, RECORDED_FIELDS) });
+/** A follower needs no writes. */
+const forFollower = (entry: HistoryEntry): HistoryEntry => ({
+  ...entry,
+  record: withoutFields(entry.record, RECORDED_FIELDS),
+});

@@ -13,7 +13,7 @@ export async function noteRevocation(
   file: string | null,
   surroundings: Pick<Surroundings, 'stdin'>,
 ): Promise<string[]> {
-  // An earlier release does not report the keys.
+  // A stored revocation may lack its key.
   if (keys.length === 0)
     return [
       `take a new backup, because an office that is restored from an earlier one admits ${branch}`,

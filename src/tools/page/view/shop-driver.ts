@@ -4,7 +4,6 @@ import { HearsayError, type PageClient } from '../../../browser.js';
 import type { Question } from '../../shop/answers.js';
 import { followShop } from '../../shop/follow.js';
 import {
-  argumentsFor,
   EMPTY_SHOP,
   type Failure,
   finishQuery,
@@ -56,7 +55,7 @@ export class ShopDriver {
   /** Loads the shop, and keeps it current. Returns a function that stops. */
   start(): () => void {
     this.reload();
-    return followShop(this.#client, this.#operations, (question) => void this.#query(question));
+    return followShop(this.#client, (question) => void this.#query(question));
   }
 
   reload(): void {
@@ -91,7 +90,7 @@ export class ShopDriver {
     this.#apply({ ...startUpdate(update, this.#nextId++), isNoticeAtDetails });
     const timer = setInterval(() => this.#countSecond(), 1000);
     const reply = await this.#client
-      .update(operation.name, argumentsFor(operation, args), { signal })
+      .update(operation.name, args, { signal })
       .then(({ result }): Reply => ({ kind: 'done', result }), failureOf)
       .finally(() => clearInterval(timer));
     if (signal.aborted) return false;
@@ -107,7 +106,7 @@ export class ShopDriver {
     this.#apply(change);
     if (args === null) return;
     const reply = await this.#client
-      .query(question, argumentsFor(this.#operations[question], args))
+      .query(question, args)
       .then(({ value }): Reply => ({ kind: 'value', value }), failureOf);
     if (questionOf(this.shop, id) === undefined) return;
     if (wasNotSent(reply)) return this.#query(question);

@@ -4,7 +4,6 @@ import { isSame } from '../../../base/json/same-values.js';
 import type { Arguments } from '../../../wire/messages.js';
 import { type Details, isPlaced, type Question } from '../../shop/answers.js';
 import {
-  argumentsFor,
   cancelQuestion,
   checkoutOf,
   type Failure,
@@ -82,7 +81,7 @@ function askOne(state: State, question: Question): Step {
   const { change, args } = startQuery(shop, question, state.nextId);
   const started = withShop(state, change);
   const operation = shop.operations[question];
-  return args === null ? only(started) : call(started, operation, argumentsFor(operation, args));
+  return args === null ? only(started) : call(started, operation, args);
 }
 
 /** Places the order, or tells the user what is missing. */
@@ -161,7 +160,7 @@ function send(state: State, shop: Shop, update: ShopUpdate, given: Arguments): S
   const notice = obstacleTo(shop, update);
   if (notice !== null) return only(withShop(state, { notice }));
   const { operations } = shop;
-  const args = argumentsFor(operations[update.kind], given);
+  const args = given;
   const step = callAndRecord(state, operations[update.kind], args, pairsOf(args));
   return { ...step, state: withShop(step.state, startUpdate(update, state.nextId)) };
 }

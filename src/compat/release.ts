@@ -1,0 +1,13 @@
+/** The versions of this release. Those of the protocol are in `src/wire/versions.ts`. */
+
+/** The `version` of package.json, which a test compares. Drivers cannot read that file. */
+export const HEARSAY_VERSION = '0.8.0';
+
+/** Every release that this one talks to runs this cluster version. So the primary raises a lower one at once (rule K8). */
+export const LEAST_CLUSTER_VERSION = 8;
+
+/** The oldest cluster version in stored data, and the newest that this program can run. */
+export const CLUSTER_VERSIONS = [1, 8] as const;
+
+export const canRun = ([oldest, newest]: readonly [number, number], version: number): boolean =>
+  oldest <= version && version <= newest;
