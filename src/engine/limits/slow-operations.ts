@@ -24,7 +24,7 @@ export class SlowOperations {
   onRun(operation: string, tookMs: number): boolean {
     if (tookMs < LIMITS.slowMs) return false;
     const blocked = `${operation} of the service blocked this replica for ${Math.round(tookMs)} ms`;
-    const line = `${blocked}; add an index, or handle fewer rows; give a report a queryMs above ${LIMITS.queryMs}, so that it runs beside other requests`;
+    const line = `${blocked}; add an index, or handle fewer rows; give a report a queryMs above ${LIMITS.queryMs}, so that even its first run delays no other request`;
     count(this.slow, operation);
     this.#problems.tell({ level: 'warn', place: `slow ${operation}`, words: '', line });
     return true;

@@ -126,7 +126,7 @@ export interface ReplicaSettings extends Partial<ReplicaFlags> {
   readonly tuning: ReplicaTuning;
   /** Updates executed between two snapshots. @default 50,000 */
   readonly snapshotEvery?: number;
-  /** Lets a simulation move any query to a reader (rule A49). @default false */
+  /** Lets a simulation move even the first run of a query to a reader (rule A49). @default false */
   readonly slicesAllQueries?: boolean;
   readonly onHttp?: (path: string) => Promise<HttpAnswer | null>;
 }

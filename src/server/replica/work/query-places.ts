@@ -1,7 +1,7 @@
 /**
  * Decides whether a query begins on the replica's thread or in a reader, and whether the thread may stop it early (rule
- * A49). A reader has other variables, and a stop could leave a cache of the query's module half filled. So only a query
- * that declares a long `queryMs` moves, and the thread avoids the code that a stop may have harmed.
+ * A49). A stop could leave a cache of the query's module half filled. So a first run gets more time, and the thread
+ * avoids the code that a stop may have harmed.
  */
 
 import { digestOf } from '../../../base/digest.js';
@@ -21,7 +21,7 @@ const REMEMBERED_MS = 600_000;
 /** After so many quick runs in a row, a query whose first run was long leaves the readers. */
 const QUICK_RUNS = 10;
 
-interface DeclaredQuery {
+interface KnownQuery {
   /** Until so many further runs are quick, the query begins in a reader. */
   quickRunsWanted: number;
   hasRunInReader: boolean;
@@ -40,12 +40,12 @@ const callerOf = (call: QueryCall): string =>
   `${call.operation} ${call.operation === SQL.name ? digestOfArgs(call) : call.user}`;
 
 export class QueryPlaces {
-  readonly #declared = new Map<string, DeclaredQuery>();
+  readonly #queries = new Map<string, KnownQuery>();
   /** When each caller of a long query is forgotten, the earliest first. */
   readonly #callers = new Map<string, number>();
   readonly #hasOwnLimits: boolean;
 
-  constructor(service: Pick<Service, 'operations' | 'limitsOf'>, slicesAll = false) {
+  constructor(service: Pick<Service, 'operations' | 'limitsOf'>, slicesFirstRuns = false) {
     const queries = service.operations.filter(({ kind }) => kind === 'query');
     const { queryMs: serviceMs } = service.limitsOf(SQL.name);
     // The limit of a whole service also covers its quick queries.
@@ -54,17 +54,16 @@ export class QueryPlaces {
         queryMs !== undefined || service.limitsOf(name).queryMs <= LIMITS.queryMs,
     );
     for (const { name, queryMs } of queries) {
-      if (queryMs === undefined && !slicesAll) continue;
       const isOwn = queryMs !== undefined && !(isOfService && queryMs === serviceMs);
-      this.#declared.set(name, {
+      this.#queries.set(name, {
         quickRunsWanted: isOwn ? 1 : 0,
         hasRunInReader: false,
-        isInitialized: slicesAll,
+        isInitialized: slicesFirstRuns,
         isBanned: false,
         stopped: new Map(),
       });
     }
-    this.#hasOwnLimits = [...this.#declared.values()].some((each) => each.quickRunsWanted > 0);
+    this.#hasOwnLimits = [...this.#queries.values()].some((each) => each.quickRunsWanted > 0);
   }
 
   /** Whether a query may soon need a reader. */
@@ -75,7 +74,7 @@ export class QueryPlaces {
   placeOf(call: QueryCall): Place {
     const wasLong = this.#callers.size > 0 && this.#callers.has(callerOf(call));
     if (call.operation === SQL.name) return wasLong ? 'reader' : LIMITS.sliceMs;
-    const query = this.#declared.get(call.operation);
+    const query = this.#queries.get(call.operation);
     if (query === undefined) return NO_SLICE;
     if (wasLong || query.quickRunsWanted > 0 || this.isBanned(call)) return 'reader';
     return query.isInitialized ? LIMITS.sliceMs : LIMITS.queryMs;
@@ -83,20 +82,20 @@ export class QueryPlaces {
 
   /** Whether the call could meet what a stop has left half done. */
   isBanned(call: QueryCall): boolean {
-    const query = this.#declared.get(call.operation);
+    const query = this.#queries.get(call.operation);
     if (query === undefined) return false;
     return query.isBanned || (query.stopped.size > 0 && query.stopped.has(digestOfArgs(call)));
   }
 
   /** Called when a call has ended by itself on the thread. A refusal may have come before the query's code. */
   onThreadRun(call: QueryCall, hasValue: boolean): void {
-    const query = this.#declared.get(call.operation);
+    const query = this.#queries.get(call.operation);
     if (query !== undefined) query.isInitialized ||= hasValue;
   }
 
   onSliceEnd(call: QueryCall, nowMs: number): void {
     this.#remember(call, nowMs);
-    const query = this.#declared.get(call.operation);
+    const query = this.#queries.get(call.operation);
     if (query === undefined) return;
     query.isBanned ||= !query.isInitialized;
     setNewest(query.stopped, digestOfArgs(call), false);
@@ -107,7 +106,7 @@ export class QueryPlaces {
     if (isQuick && !hasValue) return;
     if (isQuick) this.#callers.delete(callerOf(call));
     else this.#remember(call, nowMs);
-    const query = this.#declared.get(call.operation);
+    const query = this.#queries.get(call.operation);
     if (query === undefined) return;
     query.isInitialized ||= isQuick && !query.hasRunInReader;
     query.hasRunInReader = true;
