@@ -40,7 +40,7 @@ export interface UpdateBody extends UpdateId {
  */
 export const END_OF_SHAPE = '\n';
 
-/** What a front end of edition 3 asks of the primary's trial. */
+/** What a front end asks of the primary's trial. */
 export interface TrialTerms {
   /** The time of the call (rule N8). Absent for an update that was queued without it. */
   readonly calledAtMs?: number | undefined;

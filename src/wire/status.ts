@@ -57,8 +57,6 @@ export interface MemberStatus extends ProcessVersions {
   readonly orphans?: readonly OrphansReport[];
   /** The digest of the service's own files. Null or absent if it is unknown. */
   readonly serviceBuild?: string | null;
-  /** In edition 3: the replicas of an earlier edition. Until their upgrade, updates are logged as calls (rule N5). */
-  readonly recordingWaitsFor?: readonly string[];
   /** Null if the replica keeps no history. While `isCopying`, a peer may have older history that this replica lacks. */
   readonly history?: {
     readonly sinceMs: number;
@@ -117,8 +115,6 @@ export interface MemberStatus extends ProcessVersions {
   readonly standsIn?: boolean;
   /** Members at equal positions must have equal state hashes. */
   readonly statePosition?: string;
-  /** Members whose service has another `edition`. */
-  readonly editionDiffersFrom?: readonly string[];
   /** The member from which this replica is about to be rebuilt, or null. */
   readonly rebuildsFrom?: string | null;
   /** Why the member cannot stop service code that exceeds its limits, or null if it can. */

@@ -40,10 +40,7 @@ describe('a rolling upgrade from the build in PREVIOUS_RELEASE', function () {
   async function start(build: Installation, index: number): Promise<void> {
     const key = old.path('cluster.key');
     // One upgraded server keeps a service that imports the old package.
-    const service = (index === 2 ? old : build).serviceFile({
-      name: 'desk',
-      options: { hasRule: true },
-    });
+    const service = (index === 2 ? old : build).serviceFile({ name: 'threads' });
     const peers = ports.map(([port]) => `127.0.0.1:${port}`).join();
     servers[index] = await build.serve(`rm-${index + 1}`, ports[index] ?? [], [
       ...(index === 0 ? ['--init'] : ['--join', peers]),

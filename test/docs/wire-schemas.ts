@@ -190,7 +190,15 @@ const NAMED: Readonly<Record<string, z.ZodType>> = {
   follower: tuple(count, stamp, text, args, text, caller.nullable(), made.nullable()),
   watch: tuple(whole, whole, textOf(32).nullable()),
   difference: textOf(LIMITS.messageBytes),
-  call: tuple(...call, caller.nullable(), flag.nullable(), session.nullable(), made.nullable(), tuple(stamp, flag).nullable(), trial.nullable()),
+  call: tuple(
+    ...call,
+    caller.nullable(),
+    flag.nullable(),
+    session.nullable(),
+    made.nullable(),
+    tuple(stamp, flag).nullable(),
+    trial.nullable(),
+  ),
   details: tuple(
     z.array(text).max(LIMITS.watchedTables).nullable(),
     whole.nullable(),

@@ -88,7 +88,6 @@ export const UNHEALTHY: Readonly<Record<WarningKind, readonly [ClusterStatus, ..
   ],
   missingFiles: [statusWith({ files: { ...FILES, missing: 2 } }), 'rm-1 lacks 2 of the files'],
   files: [statusWith({ files: { ...FILES, bytes: 9 } }), 'raise --file-quota'],
-  recording: [statusWith({ recordingWaitsFor: ['rm-2'] }), 'as calls until rm-2 runs edition 3'],
   failedUpdates: [statusWith({ failedUpdates: 2 }), 'failed updates: 2 at rm-1'],
   disk: [
     statusWith({ disk: { level: 'full', freeBytes: 1, sizeBytes: 9, reserveBytes: 2 } }),

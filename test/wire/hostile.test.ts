@@ -263,7 +263,18 @@ describe('hostile bytes', () => {
 
   it('are rejected if a request has text that is not UTF-8', () => {
     const query = (argument: string): Uint8Array =>
-      frameOf(11, [1, 'session-1', 0, null, 'auto', 'get', { key: argument }, 'ann', 1000, ...Array(5).fill(null)]);
+      frameOf(11, [
+        1,
+        'session-1',
+        0,
+        null,
+        'auto',
+        'get',
+        { key: argument },
+        'ann',
+        1000,
+        ...Array(5).fill(null),
+      ]);
     const typed = query('caf\uFFFD');
     expect(outcomeOf(typed)).to.have.nested.property('[0].args.key', 'caf\uFFFD');
     const frame = Buffer.from(query('cafXYZ'));

@@ -106,14 +106,6 @@ const WARNINGS = {
       'a build that declares these names shows their values; a migration that drops them deletes the values',
     ],
   },
-  recording: {
-    severity: 'notice',
-    find: (status) =>
-      [...new Set(replicasOf(status).flatMap((each) => each.recordingWaitsFor ?? []))].map(
-        (name) => `updates are logged as calls until ${name} runs edition 3`,
-      ),
-    remedies: () => ['upgrade or retire each of these replicas before you change an apply'],
-  },
   builds: {
     severity: 'notice',
     find: differingBuilds,

@@ -125,7 +125,7 @@ export class UpdateIntake {
     const { attempt, follows, operation } = request;
     if (!mayBeRetry(request) || follows !== undefined || formOf(request).kind === 'unparsed')
       return false;
-    // The forced log knows its own ids. But in edition 3 an update becomes forced as soon as it has to read.
+    // The forced log knows its own ids. But an update becomes forced as soon as it has to read.
     if (service.orderingOf(operation) !== 'causal' && request.form?.kind !== 'trial') return false;
     // Most updates with a stored id are no retries. The check costs a round trip, so only restarts cause it for those.
     return attempt > 1 || (runsCodeFor(service, operation) && rollout.mayBeUnderWay(nowMs));

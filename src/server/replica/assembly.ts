@@ -183,6 +183,7 @@ function connectPeers(
       build: components.build,
       address,
       starts: init.starts ?? [],
+      signature: rollout.peers.own,
       signatures: () => rollout.peers.introduction,
     },
     seeds,

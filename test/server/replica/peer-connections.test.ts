@@ -2,6 +2,7 @@
 
 import { expect } from 'chai';
 import { foundedCluster } from '../../../src/server/shared/handshake.js';
+import { signatureOf } from '../../../src/server/shared/signatures/signature.js';
 import { Links } from '../../../src/platform/runtime/links.js';
 import { PeerConnections } from '../../../src/server/replica/peer-connections.js';
 import type { Transport } from '../../../src/platform/ports/transport.js';
@@ -44,6 +45,7 @@ describe('peerConnections of a replica whose members are lost', () => {
         listed: [],
         starts: [],
         address: () => 'rm-1:7200',
+        signature: signatureOf(kv),
         signatures: () => ({}),
       },
       links: new Links({

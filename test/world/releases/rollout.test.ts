@@ -1,8 +1,8 @@
 /** A new version of a service rolls out, one machine with its replica and front end at a time (rules I). */
 
 import { expect } from 'chai';
+import { deflateSync, inflateSync, strFromU8, strToU8 } from 'fflate';
 import { HEARSAY_VERSION } from '../../../src/compat/release.js';
-import { z } from 'zod';
 import type { FrontendHost } from '../../../lab/sim/hosts/frontend-host.js';
 import { TappedTransport } from '../../../lab/sim/hosts/tapped-transport.js';
 import type { WorldInit } from '../../../lab/sim/world.js';
@@ -10,7 +10,7 @@ import { HearsayError } from '../../../src/base/errors.js';
 import type { Client } from '../../../src/client/api.js';
 import { statusTable } from '../../../src/tools/lines/status-table.js';
 import { Api } from '../../../src/server/http/api.js';
-import { defineService, type Service } from '../../../src/engine/service/define.js';
+import { type Service } from '../../../src/engine/service/define.js';
 import type { Message } from '../../../src/wire/messages.js';
 import { ask } from '../../server/api/support.js';
 import { between, cut, expectRest, mend } from '../crowd.js';
@@ -81,45 +81,6 @@ describe('the roll-out of a service', function () {
       frontend: driver.here,
     });
   };
-
-  it('pauses the updates that two editions would execute differently, and no others', async () => {
-    const ofEdition = (edition: 1 | 2) =>
-      defineService({
-        ...{ name: 'days', version: edition, edition, queries: {} },
-        migrations: edition === 2 ? { 2: '' } : {},
-        tables: { visits: { key: { id: z.string() }, columns: { at: z.int() } } },
-        schema: { causal: 'CREATE TABLE days (id TEXT PRIMARY KEY, day) WITHOUT ROWID' },
-        updates: {
-          visit: {
-            ...{ about: 'Means the same', ordering: 'causal', args: z.object({ id: z.string() }) },
-            apply: (db, { id }, { timeMs }) => db.put('visits', { id, at: timeMs }),
-          },
-          date: {
-            ...{ about: 'Divides', ordering: 'causal', args: z.object({ id: z.string() }) },
-            apply: (db, { id }, { timeMs }) =>
-              db.run('INSERT INTO days VALUES (?, ? / 86400001)', [id, timeMs]),
-          },
-        },
-      });
-    await begin(1, { service: ofEdition(1) });
-    await update(await world.client(['fe-1'], { user: 'ann' }), 'visit');
-    for (const machine of [1, 2]) {
-      await run(machine, ofEdition(2));
-      for (const frontend of ['fe-1', 'fe-3']) {
-        const client = await world.client([frontend], { user: 'ann' });
-        await update(client, 'visit');
-        const error = await failureOf(update(client, 'date'));
-        expect(error).to.include({ code: 'VERSION', definite: true });
-        expect(error.message).to.contain('in SQL: INSERT INTO days');
-      }
-    }
-    const { members } = await world.until((await world.client()).status());
-    const others = members.map(({ editionDiffersFrom }) => editionDiffersFrom);
-    expect(others).to.deep.equal([['rm-3'], ['rm-3'], ['rm-1', 'rm-2']]);
-    await run(3, ofEdition(2));
-    await update(await world.client(['fe-1'], { user: 'ann' }), 'date');
-    await expectRest(world, 20_000);
-  });
 
   for (const [how, next] of [
     ['with a new version number', secondTill],
@@ -265,6 +226,29 @@ describe('the roll-out of a service', function () {
     const table = statusTable('till', status);
     expect(table).to.match(/^service version 2 \(\w{8}\), protocol \d+: rm-1, fe-1$/m);
     expect(table).to.match(/^service version 1 \(\w{8}\), protocol \d+: rm-2, rm-3, fe-2, fe-3$/m);
+  });
+
+  it('rejects a replica or front end of an earlier edition, and names the remedy', async () => {
+    const earlier = new Set<string>();
+    const change = (message: Message): Message => {
+      if (message.kind !== 'hello' || !('signature' in message) || !earlier.has(message.name))
+        return message;
+      const content = JSON.parse(strFromU8(inflateSync(message.signature as Uint8Array))) as object;
+      const signature = deflateSync(strToU8(JSON.stringify({ ...content, edition: 2 })));
+      return { ...message, signature };
+    };
+    await begin(1, { wrapTransport: (_, inner) => new TappedTransport(inner, { change }) });
+    earlier.add('rm-3').add('fe-3');
+    await run(3, firstTill);
+    await world.run(5000);
+    for (const name of earlier)
+      expect(world.said.join('\n')).to.match(
+        RegExp(`VERSION: ${name} runs a service of edition 1 or 2; .*"hearsay upgrade"`),
+      );
+    const { members } = await world.until((await world.client(['fe-1'])).status());
+    expect(members.map(({ id }) => id !== null)).to.deep.equal([true, true, false]);
+    earlier.clear();
+    await expectRest(world, 30_000);
   });
 
   it('lists the version of hearsay that each process runs', async () => {

@@ -40,7 +40,7 @@ import type { DriverPart } from '../parts.js';
 /** A failed `apply` causes a snapshot, but no sooner than this after the previous snapshot. */
 const FAILURE_SNAPSHOT_MS = 60_000;
 
-/** A call from before edition 3 causes one sooner: after this time for each MiB of the state, and after twice this time at least. */
+/** A logged call of a recorded update causes one sooner: after this time for each MiB of the state, and after twice this time at least. */
 const CALL_SNAPSHOT_MS = 1000;
 
 /** A smaller state is copied within milliseconds, so it needs neither the lock nor a hold on the log. */
