@@ -124,7 +124,7 @@ export class RowScene {
         if (message.kind === 'answered')
           received.rows += rowsIn(message.value as RowsAnswer | null);
         return tab.loses.includes(message.kind)
-          ? { kind: 'moved' }
+          ? { kind: 'pong', serial: 0 }
           : (init.change?.(message) ?? message);
       },
     });

@@ -94,7 +94,7 @@ describe('an upload', () => {
     };
     const holders = new Holders({
       scheduler: new RealScheduler(),
-      links: { send, supports: () => true, zoneOf: (link) => zones[link] ?? null },
+      links: { send, isOpen: () => true, zoneOf: (link) => zones[link] ?? null },
       replicasFor: () => ranking,
       zones: () => zones,
     });

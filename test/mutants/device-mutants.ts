@@ -27,7 +27,6 @@ import type * as request from '../../src/engine/scopes/rows-request.js';
 import type * as index from '../../src/engine/scopes/scope-index.js';
 import type * as server from '../../src/engine/scopes/scope-server.js';
 import type * as stored from '../../src/offline/compat/row-files.js';
-import type * as signature from '../../src/server/shared/signatures/signature.js';
 import type { DirectedTest, Mutant } from './mutant.js';
 import { override, wrap } from './wrappers.js';
 
@@ -373,17 +372,6 @@ export const DEVICE_MUTANTS: readonly Mutant[] = [
       }),
     ],
     test: inFile('groups', 'takes its rows from other stored groups'),
-  },
-  {
-    id: 'mark-needs-no-support',
-    rule: 'A24',
-    about: 'a device marks its updates although a branch would draw other numbers',
-    wrappers: [
-      wrap<typeof signature>('src/server/shared/signatures/signature.ts', {
-        listsMark: () => () => true,
-      }),
-    ],
-    test: inFile('random-mark', 'while br-1 would draw others'),
   },
   {
     id: 'mark-for-earlier-service',

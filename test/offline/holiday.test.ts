@@ -113,7 +113,7 @@ describe('a store that returns after weeks', function () {
             tab.loses = [];
             tab.change = (message) =>
               message.kind === 'answered' && message.includes !== undefined
-                ? { kind: 'moved' }
+                ? { kind: 'pong', serial: 0 }
                 : message;
             for (const id of ids) expect(await tab.store.outcome(id)).to.include(done);
             expect(shown.at(-1)?.value).to.include(item);

@@ -134,7 +134,7 @@ export class Scene {
     const transport = new TappedTransport(world.network.transport(tab.name), {
       onSend: (messages) => tab.sent.push(...messages) > 0,
       change: (message) =>
-        tab.loses.includes(message.kind) ? { kind: 'moved' } : tab.change(message),
+        tab.loses.includes(message.kind) ? { kind: 'pong', serial: 0 } : tab.change(message),
     });
     const components = {
       scheduler: tab.scheduler,

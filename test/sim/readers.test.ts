@@ -24,7 +24,6 @@ async function expectSound(seed: number, faults: RegExp, own: Partial<Plan>): Pr
       branches: 0,
       frontends: 2,
       serves: false,
-      olderHosts: [],
     },
     ...{ clients: 12, thinkMs: 20, loadMs: 1500, healsInTwoSteps: false, hasLargeValues: false },
     ...{ devices: 0, hasRestore: false, awayDays: 0, faultsAtOnce: 2, calmMs: 100, minZones: 1 },

@@ -14,7 +14,6 @@ const PLAN: Partial<Plan> = {
     hasBuiltInKv: false,
     hasTransactions: true,
     hasShops: true,
-    olderHosts: [],
     devices: 0,
   },
   ...{ members: 'founded', replicas: 3, frontends: 2, serves: false, hasPages: false, sites: null },

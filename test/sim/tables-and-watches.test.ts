@@ -36,7 +36,7 @@ const TICKETS: Partial<Plan> = {
 /** The third replica gets an hour only with the next batch (rule A48), and may be the primary. */
 const TRANSACTIONS: Partial<Plan> = {
   ...{ ...TICKETS, hasTickets: false, hasTransactions: true, loadMs: 6000, readForMs: 0 },
-  ...{ hasShops: false, branches: 0, olderHosts: [], network: { minDelayMs: 1, maxDelayMs: 3 } },
+  ...{ hasShops: false, branches: 0, network: { minDelayMs: 1, maxDelayMs: 3 } },
 };
 
 const FOLDERS: Partial<Plan> = {

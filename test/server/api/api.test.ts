@@ -278,11 +278,6 @@ describe('the HTTP service of a front end', () => {
     });
   });
 
-  it('accepts the empty timestamp of an older front end that knew no cluster', async () => {
-    const headers = { 'hearsay-timestamp': '?/0.0/3/' };
-    expect((await ask(apiOf('kv'), '/v1/update/set', { body: {}, headers })).status).to.equal(200);
-  });
-
   it('ends a waiting update with its token, and leaves the outcome open', async () => {
     const token = new AbortController();
     frontend.ask = () =>

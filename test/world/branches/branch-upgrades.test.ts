@@ -2,14 +2,12 @@
 
 import { expect } from 'chai';
 import { z } from 'zod';
-import { TappedTransport } from '../../../lab/sim/hosts/tapped-transport.js';
 import type { WorldInit } from '../../../lab/sim/world.js';
 import type { BackupClient } from '../../../src/client/api.js';
 import { listFailed, resolveFailed } from '../../../src/client/admin/failed-updates.js';
-import { CLUSTER_VERSIONS, RELEASES } from '../../../src/compat/release.js';
+import { CLUSTER_VERSIONS } from '../../../src/compat/release.js';
 import { defineService, type Service } from '../../../src/engine/service/define.js';
 import { statusTable } from '../../../src/tools/lines/status-table.js';
-import type { Message } from '../../../src/wire/messages.js';
 import { BranchScene } from './branch-scene.js';
 import { expectRest } from '../crowd.js';
 import type { World } from '../world.js';
@@ -190,32 +188,5 @@ describe('an update that the service has lost', function () {
     await world.until(resolveFailed(operator, 'retry', ids, (ms) => world.pause(ms)));
     await expectRest(world, 30_000);
     expect(await idsAt('br-2')).to.deep.equal(['price', 'refund', 'sale']);
-  });
-
-  it('waits while it would stop the gossip of an earlier release', async () => {
-    let isEarlier = true;
-    const change = (message: Message): Message =>
-      isEarlier && message.kind === 'hello'
-        ? { ...message, protocol: [message.protocol[0], RELEASES['0.3.0'].protocol] }
-        : message;
-    await start({
-      replicas: 1,
-      service: shop(1, FIRST),
-      wrapTransport: (host, transport) =>
-        host === 'br-2' ? new TappedTransport(transport, { change }) : transport,
-    });
-    await sellAlone();
-    await deploy(second, 'rm-1', 'br-2');
-    scene.reconnect('br-1');
-    await world.run(5000);
-    expect(await idsAt('rm-1')).to.deep.equal([]);
-    expect(await statusAt('rm-1')).to.match(
-      /^br-1 .* was rejected: .*setPrice.* or upgrade hearsay at br-2/m,
-    );
-    isEarlier = false;
-    await deploy(second, 'br-2');
-    await world.run(45_000);
-    expect(await idsAt('br-2')).to.deep.equal(['sale']);
-    expect(await statusAt('rm-1')).not.to.include('rejected');
   });
 });

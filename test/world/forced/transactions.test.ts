@@ -2,7 +2,6 @@
 
 import { expect } from 'chai';
 import type { WorldInit } from '../../../lab/sim/world.js';
-import { CLUSTER_VERSIONS } from '../../../src/compat/release.js';
 import { defineService, inputOfService, type Service } from '../../../src/engine/service/define.js';
 import type { TableDefinitions } from '../../../src/engine/merged/definition.js';
 import { library } from '../../engine/recorded/library-service.js';
@@ -110,20 +109,6 @@ describe('a transaction', function () {
       expect(await call(operation))
         .to.have.property('message')
         .that.includes("`ordering: 'forced'`");
-  });
-
-  it('waits for the upgrade of a replica of 0.6.0, and names it', async () => {
-    await begin({ members: 'listed' }, () => void (world.replica('rm-3').versions = [1, 7]));
-    await call('price', { book: 1, cents: 5 });
-    for (const error of [await call('double'), await call('register', { members: [ANN] })])
-      expect(error)
-        .to.include({ code: 'VERSION' })
-        .and.property('message')
-        .that.includes('upgrade or retire rm-3');
-    world.replica('rm-3').versions = CLUSTER_VERSIONS;
-    await restart('rm-3');
-    expect(await call('double')).to.include({ result: 10 });
-    await expectRest(world, 20_000);
   });
 
   it('leaves the duplicates of an earlier build to status, until they are repaired', async () => {

@@ -146,7 +146,7 @@ describe('the answers of a watch', function () {
 
   it('are whole once after a lost answer, and keep the rows', async () => {
     const { first, next } = await watch();
-    change = (message) => (message.kind === 'answered' ? { kind: 'moved' } : message);
+    change = (message) => (message.kind === 'answered' ? { kind: 'pong', serial: 0 } : message);
     await put(7, 'apples');
     const pending = next();
     await world.becomes('a lost answer', 5000, () => sent.length === 2, 5);
@@ -182,18 +182,5 @@ describe('the answers of a watch', function () {
     const { first } = await watch('bob');
     await expectCurrent(first);
     expect(sent.map(isWhole)).to.deep.equal([true, true]);
-  });
-
-  it('are whole with protocol 5, and keep the rows', async () => {
-    change = (message) => (message.kind === 'hello' ? { ...message, protocol: [3, 5] } : message);
-    const { first, next } = await watch();
-    await put(7, 'apples');
-    const rows = await next();
-    await expectCurrent(rows);
-    expect(sent.map(({ value, digest }) => [Array.isArray(value), digest])).to.deep.equal([
-      [true, undefined],
-      [true, undefined],
-    ]);
-    expect(sharedBy(first, rows)).to.equal(ROWS - 1);
   });
 });

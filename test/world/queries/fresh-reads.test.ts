@@ -145,20 +145,4 @@ describe('a fresh read in a cluster', function () {
     const first = () => watch[Symbol.asyncIterator]().next();
     expect(await world.until(world.timeMs(first))).to.be.below(2000);
   });
-
-  for (const older of ['rm-1', 'rm-', 'fe-']) {
-    it(`works while ${older}* speaks protocol 5`, async () => {
-      const change: Tap['change'] = (message) =>
-        message.kind === 'hello' ? { ...message, protocol: [3, 5] } : message;
-      await start(ONE_SITE, tapping(older, { change }));
-      const shown = await watchMany();
-      await world.until(writer.update('add', {}));
-      expect(await count()).to.equal(2);
-      await world.run(1000);
-      expect(shown).to.deep.equal(Array(50).fill(2));
-      runs = 0;
-      await world.run(12_000);
-      expect(runs, 'the watches know their tables, and do not poll').to.equal(0);
-    });
-  }
 });

@@ -42,16 +42,9 @@ let writer: Client;
 let written: number;
 let sent: { readonly host: string; readonly message: Message }[];
 
-async function start(
-  init: Partial<WorldInit> = {},
-  options: ClientOptions = {},
-  older = 'none',
-): Promise<void> {
+async function start(init: Partial<WorldInit> = {}, options: ClientOptions = {}): Promise<void> {
   const tapOf = (host: string): Tap => ({
     onSend: (messages) => sent.push(...messages.map((message) => ({ host, message }))) >= 0,
-    ...(host.startsWith(older) && {
-      change: (message) => (message.kind === 'hello' ? { ...message, protocol: [3, 8] } : message),
-    }),
   });
   [sent, written] = [[], 0];
   world = new World({
@@ -190,13 +183,6 @@ describe('replicas that no client reads (A48)', function () {
     expect(messagesOf('heartbeat').filter(({ allowsBatches }) => allowsBatches)).to.deep.equal([]);
   });
 
-  for (const older of ['fe-', 'rm-']) {
-    it(`stay eager if ${older}* speaks the protocol of 0.4.0`, async () => {
-      await start({}, {}, older);
-      await expectEager();
-    });
-  }
-
   it('report a failed apply from the first replica', async () => {
     await start();
     await write(5);
@@ -243,27 +229,23 @@ describe('replicas that no client reads (A48)', function () {
     expect(failure).to.include('UNIQUE');
   });
 
-  for (const older of ['none', ...REPLICAS]) {
-    for (const [index, role] of ['first', 'second'].entries()) {
-      it(`lose nothing if the ${role} replica loses its disk within a batch, with ${older} on 0.4.0`, async () => {
-        await start({}, {}, older);
-        await write(13);
-        const victim = pair()[index] ?? '';
-        if (older === 'none') {
-          const behind = REPLICAS.filter((name) => Number(rowsAt(name)) < 13);
-          expect(behind, 'one has not executed, and one has not received').to.have.length(2);
-        }
-        await world.until(world.crash(victim));
-        world.replica(victim).loseDisk();
-        const reader = await clientAt('fe-2', { consistency: 'fresh' });
-        expect((await world.until(reader.query('count', {}))).value).to.equal(13);
-        await write(5);
-        await world.until(world.startReplica(victim));
-        await world.run(15_000);
-        await expectRest(world, 20_000);
-        expect(REPLICAS.map(rowsAt)).to.deep.equal([18, 18, 18]);
-      });
-    }
+  for (const [index, role] of ['first', 'second'].entries()) {
+    it(`lose nothing if the ${role} replica loses its disk within a batch`, async () => {
+      await start();
+      await write(13);
+      const victim = pair()[index] ?? '';
+      const behind = REPLICAS.filter((name) => Number(rowsAt(name)) < 13);
+      expect(behind, 'one has not executed, and one has not received').to.have.length(2);
+      await world.until(world.crash(victim));
+      world.replica(victim).loseDisk();
+      const reader = await clientAt('fe-2', { consistency: 'fresh' });
+      expect((await world.until(reader.query('count', {}))).value).to.equal(13);
+      await write(5);
+      await world.until(world.startReplica(victim));
+      await world.run(15_000);
+      await expectRest(world, 20_000);
+      expect(REPLICAS.map(rowsAt)).to.deep.equal([18, 18, 18]);
+    });
   }
 
   it('execute the deferred updates once after a power cut of all replicas', async () => {

@@ -82,11 +82,6 @@ const service = defineService({
 const A = { table: 'a' };
 const B = { table: 'b' };
 
-/** Makes both ends of a host's connections agree on protocol 3. */
-const OLDER: Tap = {
-  change: (message) => (message.kind === 'hello' ? { ...message, protocol: [3, 3] } : message),
-};
-
 const tapping = (prefix: string, tap: Tap): Pick<WorldInit, 'wrapTransport'> => ({
   wrapTransport: (host, transport) =>
     host.startsWith(prefix) ? new TappedTransport(transport, tap) : transport,
@@ -339,19 +334,6 @@ describe('live queries', function () {
     });
   }
 
-  for (const older of ['rm-1', 'rm', 'client']) {
-    it(`work with protocol 3 at ${older}`, async () => {
-      await start(tapping(older, OLDER));
-      const seen = watch(reader, 'count', A);
-      for (let n = 0; n < 2; n++) {
-        await world.run(700);
-        await write(A);
-      }
-      await world.run(700);
-      expect(seen).to.deep.equal([0, 1, 2]);
-    });
-  }
-
   it('resume at once after a long outage', async () => {
     await start({ frontends: 1 });
     const seen = watch(reader, 'count', A, { timeoutMs: 20_000 });
@@ -365,33 +347,25 @@ describe('live queries', function () {
     expect(seen).to.deep.equal([0, 1]);
   });
 
-  for (const [frontend, tap] of [
-    ['current', {}],
-    ['older', OLDER],
-  ] as const) {
-    it(`notice a dead link to the ${frontend} front end without the help of the transport`, async () => {
-      let isAlive = true;
-      await start({
-        wrapTransport: (host, inner) =>
-          host === 'client-1'
-            ? withPings(
-                new TappedTransport(inner, { ...tap, onReceive: () => isAlive }),
-                world.scheduler,
-              )
-            : inner,
-      });
-      const reasons: string[] = [];
-      reader.on('disconnected', ({ why }) => {
-        reasons.push(why);
-        isAlive = true;
-      });
-      await world.run(30_000);
-      expect(reasons).to.deep.equal([]);
-      isAlive = false;
-      await world.run(LIMITS.deadPeerMs);
-      expect(reasons.join()).to.include('does not answer pings');
+  it(`notice a dead link to the front end without the help of the transport`, async () => {
+    let isAlive = true;
+    await start({
+      wrapTransport: (host, inner) =>
+        host === 'client-1'
+          ? withPings(new TappedTransport(inner, { onReceive: () => isAlive }), world.scheduler)
+          : inner,
     });
-  }
+    const reasons: string[] = [];
+    reader.on('disconnected', ({ why }) => {
+      reasons.push(why);
+      isAlive = true;
+    });
+    await world.run(30_000);
+    expect(reasons).to.deep.equal([]);
+    isAlive = false;
+    await world.run(LIMITS.deadPeerMs);
+    expect(reasons.join()).to.include('does not answer pings');
+  });
 
   for (let seed = 1; seed <= 8; seed++) {
     it(`miss no last change and never go back, under faults with seed ${seed}`, async () => {

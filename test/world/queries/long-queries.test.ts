@@ -117,12 +117,24 @@ describe('a long query', () => {
       );
     }));
 
-  it('without a declaration stays on the thread, with the variables of its module', async () => {
+  it('without a declaration moves after 200 ms, so that sales go on', async () => {
     await start({ replicas: 1 });
-    for (const ms of [150, 150, 1500]) await world.until(ask('plain', ms));
-    expect([runs.length, counted('plain')]).to.deep.equal([3, 0]);
-    for (const ms of [1500, 10, 10]) await world.until(ask('plain', ms));
-    expect([runs.length, counted('plain')]).to.deep.equal([6, 0]);
+    const till = await clientOf('till');
+    await world.until(ask('plain', 150));
+    expect([runs.length, counted('plain')]).to.deep.equal([1, 0]);
+    const answer = ask('plain', 1800);
+    await world.run(10);
+    expect(await timeOf(till.update('sell', {}))).to.be.below(300);
+    expect(await world.until(answer)).to.match(/^\d fresh$/);
+    expect([runs.length, counted('plain')]).to.deep.equal([3, 1]);
+    expect(await world.until(ask('plain', 2500))).to.match(/^TOO_LARGE: .*2000 ms/);
+  });
+
+  it('without a declaration is not stopped in its first run, which may fill a cache', async () => {
+    await start({ replicas: 1 });
+    await world.until(world.crash('rm-1').then(() => world.startReplica('rm-1')));
+    for (const ms of [1500, 10]) expect(await world.until(ask('plain', ms))).to.equal('0 fresh');
+    expect([runs.length, counted('plain')]).to.deep.equal([2, 0]);
   });
 
   it("returns to the thread when it is quick, except for a stopped call's arguments", async () => {

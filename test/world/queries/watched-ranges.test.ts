@@ -111,11 +111,6 @@ const tapping = (prefix: string, tap: Tap): Pick<WorldInit, 'wrapTransport'> => 
     host.startsWith(prefix) ? new TappedTransport(transport, tap) : transport,
 });
 
-/** Makes both ends of a host's connections agree on the last protocol without ranges. */
-const WITHOUT_RANGES: Tap = {
-  change: (message) => (message.kind === 'hello' ? { ...message, protocol: [3, 5] } : message),
-};
-
 describe('watched ranges', function () {
   this.timeout(60_000);
   let world: World;
@@ -249,33 +244,6 @@ describe('watched ranges', function () {
       expect(shown).to.deep.equal([0, runs.length]);
     });
   }
-
-  for (const older of ['rm-1', 'rm', 'fe-1']) {
-    it(`miss no change if ${older} knows only whole tables`, async () => {
-      await start(tapping(older, WITHOUT_RANGES));
-      const shown = await watchLists('tasks', 2);
-      await write('put', { id: 7, list: 0 });
-      await write('put', { id: 7, list: 1 });
-      await write('name', { id: 7, name: 'Ann' });
-      expect(shown).to.deep.equal(['', '7 Ann']);
-      expect(await write('note', { list: 1, id: 1 })).to.deep.equal([]);
-    });
-  }
-
-  it('are repeated after the report of an older replica alone', async () => {
-    const silent: Tap = {
-      change: (message) =>
-        message.kind === 'ranges-changed' ? { ...message, names: [] } : message,
-    };
-    await start({
-      replicas: 5,
-      wrapTransport: (host, transport) =>
-        new TappedTransport(transport, host === 'rm-5' ? WITHOUT_RANGES : silent),
-    });
-    const shown = await watchLists('notes', 8);
-    for (let number = 0; number < 8; number++) await write('note', { list: number, id: 1 });
-    expect(shown).to.deep.equal(new Array(8).fill(1));
-  });
 
   it('name a query that follows a whole table, in the log and in a metric', async () => {
     await start({ replicas: 1, frontends: 1 });

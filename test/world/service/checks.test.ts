@@ -58,7 +58,7 @@ describe('the check of an update', () => {
           for (const frame of encodeFrames([message])) connection.send(frame);
         }),
       );
-    await exchange({ kind: 'hello', role: 'client', protocol: [3, 4], service: '' }, 'hello');
+    await exchange({ kind: 'hello', role: 'client', protocol: [12, 12], service: '' }, 'hello');
     connection.accepted();
     const stamp = { physicalMs: world.scheduler.wallMs(), logical: 0 };
     send = (fields) => exchange(clientUpdate({ stamp, ...fields }), 'updated', 'failed');

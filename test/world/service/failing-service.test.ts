@@ -151,19 +151,6 @@ describe('a service that fails', () => {
     expect(members.map(({ failedUpdates }) => failedUpdates)).to.deep.equal([1, 1, 1]);
   });
 
-  for (const members of ['listed', 'founded'] as const) {
-    it(`is not retried until all ${members} members are upgraded`, async () => {
-      await world.close();
-      world = new World({ seed: 1, service: NOTES, members, replicas: 3, frontends: 1 });
-      for (const host of world.replicas) host.versions = [1, 2];
-      await world.start();
-      client = (await world.client([], { user: 'ann' })) as BackupClient;
-      await errorOf('add', 'odd');
-      const ids = (await listed()).map(({ id }) => id);
-      expect(await resolve('retry', ids).catch(String)).to.contain('upgrade every replica');
-    });
-  }
-
   it('by refusing in a causal apply does not look like success', async () => {
     expect(String(await errorOf('add', 'rude'))).to.contain('not in this tone');
     await expectEverywhere([]);

@@ -6,7 +6,12 @@ import { z } from 'zod';
 const [tenant, id, text, ticket] = [z.string(), z.string(), z.string().max(70_000), z.int()];
 const key = { tenant, ticket, id };
 
-const causal = (args, apply, more) => ({ ordering: 'causal', args: z.object(args), apply, ...more });
+const causal = (args, apply, more) => ({
+  ordering: 'causal',
+  args: z.object(args),
+  apply,
+  ...more,
+});
 
 const exists = (db, { tenant, ticket, id }) =>
   db.get('SELECT 1 FROM comments WHERE tenant = ? AND ticket = ? AND id = ?', [tenant, ticket, id]);
@@ -42,9 +47,13 @@ export const threads = (version) =>
         db.ensure('comments', row);
         db.add('comments', row, { likes: 1 });
       }),
-      edit: causal({ ...key, text }, (db, { text, ...row }) => db.patch('comments', row, { text }), {
-        check: (db, args) => (exists(db, args) ? undefined : refuse('no such comment')),
-      }),
+      edit: causal(
+        { ...key, text },
+        (db, { text, ...row }) => db.patch('comments', row, { text }),
+        {
+          check: (db, args) => (exists(db, args) ? undefined : refuse('no such comment')),
+        },
+      ),
       dropTicket: causal({ tenant, ticket }, (db, prefix) => db.removeAll('comments', prefix)),
       draw: causal({ id }, (db, { id }) => db.put('draws', { id, value: Math.random() }), {
         logs: 'call',
