@@ -110,6 +110,7 @@ describe('the client library', () => {
   it('gives the result of a forced update', async () => {
     answer = ({ requestId }) => updated(requestId, { result: { orderId: 5 } });
     expect(await until(client.update('order'))).to.deep.equal({
+      id: 'session-1:1',
       result: { orderId: 5 },
       copies: 2,
       timestamp: { '!0': 7 },

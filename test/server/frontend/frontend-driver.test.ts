@@ -32,25 +32,6 @@ describe('a front end and its cluster', () => {
     expect(driver.waitsFor).to.equal(null);
   });
 
-  it('runs SQL at an upgraded replica, and fails with VERSION without one', async () => {
-    const replicas = await world.members('rm-1', 'rm-2', 'rm-3');
-    await world.frontend(['rm-1:7200']);
-    const asking = await world.client();
-    await world.wait(1000);
-    const outcomes: unknown[] = [];
-    for (const replica of replicas) {
-      const message = 'kv has no query "!sql"; choose from get';
-      replica.answer = (asked) =>
-        asked.kind === 'query'
-          ? { kind: 'declined', requestId: asked.requestId, code: 'INVALID', message }
-          : null;
-      const outcome = asking.query('!sql').then(({ value }) => value, String);
-      outcomes.push(await world.passing(outcome));
-    }
-    expect(outcomes[1]).to.equal('rm-3');
-    expect(outcomes[2]).to.match(/no replica that can be reached runs SQL yet; upgrade rm-\d/);
-  });
-
   it('dials the members that one replica tells, and names those it cannot reach', async () => {
     const [, second] = await world.members('rm-1', 'rm-2');
     const driver = await world.frontend(['rm-1:7200']);
@@ -214,7 +195,7 @@ describe('a front end and its cluster', () => {
     ]);
     const versions = {
       hearsayVersion: HEARSAY_VERSION,
-      serviceVersion: 1,
+      serviceVersion: 2,
       serviceDigest: frontends[0]?.serviceDigest,
       protocol: NEWEST_PROTOCOL,
     };

@@ -26,8 +26,10 @@ async function repeatId(sender: { isStored?: true }) {
   await world.until(till.update('add', ONE));
   for (let count = 0; count < 20; count++)
     await world.until(other.update('add', { ...ONE, key: 'other' }));
-  await world.becomes('compaction', 60_000, () =>
-    world.replicas.every(({ driver }) => Number(driver?.figures.logRecords) <= 10),
+  await world.until(
+    world.becomes('compaction', 60_000, () =>
+      world.replicas.every(({ driver }) => Number(driver?.figures.logRecords) <= 10),
+    ),
   );
   const outcome = await world.until(
     till.update('add', ONE).then(

@@ -6,7 +6,7 @@
 import { FatalError, thrownText } from '../../../base/errors.js';
 import { LIMITS } from '../../../base/limits.js';
 import { FORCED_ORIGIN, orderedIn } from '../../../log/forced-log.js';
-import { fullness } from '../../../replica/questions.js';
+import { fullness, keepsBacklog } from '../../../replica/questions.js';
 import type { LinkId } from '../../../replica/interface/events.js';
 import type { ReplicaState, SnapshotState } from '../../../replica/state.js';
 import type { MissingRange, VectorTimestamp } from '../../../timestamp/vector-timestamp.js';
@@ -166,7 +166,7 @@ export class Backlog {
   #nextChange(): Promise<void> | null {
     const { state, sink } = this.#context;
     const oldest = this.segments.all[0];
-    const mayWrite = fullness(state) > KEPT_SHARE && state.tuning.keepsBacklog;
+    const mayWrite = fullness(state) > KEPT_SHARE && keepsBacklog(state);
     const contents = mayWrite ? nextSegment(state, this.#keptShare) : null;
     if (contents !== null) {
       if (oldest === undefined)
