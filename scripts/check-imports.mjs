@@ -90,7 +90,7 @@ const MAY_IMPORT = {
 };
 
 /**
- * These folders hold the guesses and forms of earlier editions and releases. Code outside such a folder may import only the
+ * These folders hold the forms of earlier releases. Code outside such a folder may import only the
  * listed entries, and only from the listed modules.
  */
 const FENCES = {
@@ -105,11 +105,10 @@ const FENCES = {
     'released-writers': 'engine/typed/run',
     'plugin-trials': 'engine/typed/run',
   },
-  'device/compat/guesses': { guesses: 'device/local-service' },
-  'device/compat/rows': {
-    'positional-rows': 'device/scope-copies',
-    'released-lender': 'device/storage/lenders',
-    'released-rows': 'device/storage/row-storage',
+  'device/compat': {
+    'untimed-updates': 'device/prediction/update-runs device/prediction/page-judge',
+    'rows/released-lender': 'device/storage/lenders',
+    'rows/released-rows': 'device/storage/row-storage',
   },
   'offline/compat': {
     'plain-log': 'offline/storage/folder',

@@ -22,20 +22,13 @@ export class DeviceDatabase extends SqlRunner {
   /** Only queries can read such an integer, because a prediction reads counters as text. */
   readonly rounded = new RoundedIntegers(this, () => {});
   readonly #connection: BareConnection;
-  readonly #setUp: () => void;
   #reader: SideReader | null = null;
   #damage: string | null = null;
 
   constructor(sqlite: SqlJs, image: Uint8Array | null) {
     super(SCOPE_EDITION);
-    const database = new sqlite.Database(image);
-    this.#connection = connectionTo(sqlite, database);
-    this.#setUp = () => {
-      // Local queries of release 0.3.0 may call these functions.
-      sqlite.addExtensions(database);
-      this.exec(PRAGMAS);
-    };
-    this.#setUp();
+    this.#connection = connectionTo(sqlite, new sqlite.Database(image));
+    this.exec(PRAGMAS);
   }
 
   /** Runs the statements that analyse a query's statement. */
@@ -48,13 +41,6 @@ export class DeviceDatabase extends SqlRunner {
     if (this.#damage !== null) throw new Error(this.#damage);
   }
 
-  columnsOf(sql: string): string[] {
-    const statement = this.#connection.prepare(sql);
-    const columns = statement.getColumnNames();
-    statement.free();
-    return columns;
-  }
-
   exec(sql: string): void {
     this.#connection.exec(sql);
   }
@@ -65,7 +51,7 @@ export class DeviceDatabase extends SqlRunner {
     const image = this.#connection.export();
     this.forgetStatements();
     this.#reader = null;
-    this.#setUp();
+    this.exec(PRAGMAS);
     return image;
   }
 

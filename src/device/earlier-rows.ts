@@ -38,7 +38,7 @@ export class EarlierRows {
     return new EarlierRows(
       new Copy(await device.sqlite(), group, image),
       new Basis(answer, era, device, group),
-      group.readingOf(layouts, device.service.edition.translatesReused),
+      group.readingOf(layouts),
     );
   }
 

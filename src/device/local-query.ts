@@ -43,9 +43,6 @@ export class LocalQuery {
   #lastOnEarlier: Run | null = null;
   /** The latest state with a value, while the device may show the rows. */
   #shown: QueryState | null = null;
-  #accepted: unknown;
-  /** The cluster's answer that was judged last. A page reads its queries far more often than they change. */
-  #judged: { value?: unknown; gaps?: readonly Gap[] } = {};
   #gapsRead: { run: Run; gaps: readonly Gap[]; read: readonly Gap[] } | null = null;
 
   constructor(service: LocalService, call: LocalCall, user: string) {
@@ -65,7 +62,7 @@ export class LocalQuery {
       if (earlier !== null) return (this.#shown = earlier);
     }
     if (this.#shown === null) return state;
-    // With a connection, the cluster's answer may still stand in.
+    // With a connection, the cluster's answer may still arrive.
     const error = state.error ?? (held?.isLive === true ? null : OTHER_COLUMNS);
     return { ...this.#shown, guarantee: 'cached', error };
   }
@@ -78,7 +75,7 @@ export class LocalQuery {
       this.gapsRead(held).length > 0 || (held?.isStranded === true ? isBlank : held?.isForeign);
     const theirs = isRemote ? remote.read() : null;
     if (theirs === null || (theirs.value === undefined && theirs.error === null)) return own;
-    if (theirs.value === undefined || this.#accepts(theirs, held))
+    if (theirs.value === undefined || this.#acceptsRemote(held))
       return { ...theirs, progress: null };
     const isCurrent = held?.isLive === true && theirs.guarantee !== 'cached';
     return isCurrent ? withoutAnswer(OTHER_COLUMNS, null) : own;
@@ -132,23 +129,12 @@ export class LocalQuery {
   }
 
   /** Whether the cluster's answer is what this page's query would return. */
-  #accepts({ value, guarantee }: QueryState, held: HeldScope | undefined): boolean {
+  #acceptsRemote(held: HeldScope | undefined): boolean {
     const gaps = this.gapsRead(held);
     if (held === undefined || gaps.length === 0) return true;
-    if (value === this.#judged.value && gaps === this.#judged.gaps) return value === this.#accepted;
     // `gapsRead` has made this run.
-    const run = this.#last as Run;
-    const moved = [...gaps, ...readBy(run, held.reading.moved)];
-    if (moved.every(({ cause }) => cause === 'unlisted')) return true;
-    // A cached answer may stem from another version than the rows, which have shown the gaps.
-    if (guarantee === 'cached' || !held.isLive) return value === this.#accepted;
-    const { copy, statements, value: own } = run;
-    const selections = Array.from(statements.keys(), (sql) => copy.db.columnsOf(sql));
-    this.#judged = { value, gaps };
-    this.#accepted = this.#service.edition.canStandIn(value, { value: own, selections }, moved)
-      ? value
-      : undefined;
-    return this.#accepted !== undefined;
+    const moved = readBy(this.#last as Run, held.reading.moved);
+    return [...gaps, ...moved].every(({ cause }) => cause === 'unlisted');
   }
 
   #currentRun(copy: Copy): Run {

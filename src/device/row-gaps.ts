@@ -73,10 +73,3 @@ export function mayRead(sql: string, { column }: Gap): boolean {
       (word === 'in' && words[at + 1] !== '('),
   );
 }
-
-/** A run that has read gaps. Its fields are right, although its values are not. */
-export interface OwnRun {
-  readonly value: unknown;
-  /** The columns of each of its statements. They stand for the fields of the rows that the run has not found. */
-  readonly selections: readonly (readonly string[])[];
-}

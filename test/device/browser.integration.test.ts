@@ -98,11 +98,6 @@ describe('rows in a browser', () => {
     votes += 301;
     for (const page of tabs) await untilStatus(page, ({ pending }) => pending === 0);
     for (const page of tabs) await call(page, 'until', ISSUES, votes);
-    // Release 0.3.0 clears both databases at each logout, and leaves a listed slot alone.
-    const names = await tabs[2].evaluate<string>('indexedDB.databases().then(JSON.stringify)');
-    expect(names.match(/(?<=tabs\/rows\/)\w+/g)).to.have.members(['15', 'slots']);
-    const listing = JSON.stringify({ slots: [['[ "later releases" ]', 15]] });
-    expect(await storedIn(tabs[2], `includes(${JSON.stringify(listing)})`)).to.equal(true);
     await call(tabs[2], 'erase');
     await until('no rows', async () => (await storedIn(tabs[2], 'length')) === 0 || null);
   });

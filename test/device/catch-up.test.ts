@@ -3,6 +3,7 @@
 import { expect } from 'chai';
 import { z } from 'zod';
 import { SeededRandom } from '../../src/base/random.js';
+import { type RowList, rowsInList } from '../../src/base/rows/row-list.js';
 import { RowSet } from '../../src/base/rows/row-set.js';
 import { differenceOf } from '../../src/base/rows/row-sketch.js';
 import { ROWS, type RowsAnswer, type ScopeRows } from '../../src/base/rows/rows-query.js';
@@ -123,15 +124,13 @@ describe('catching up with a scope', function () {
     const engine = await newEngine();
     engine.apply(bodyOf('fill', { from: 0, count: 1 }));
     const held = { after: '', through: 'g', ids: '' };
-    const { digest, changes } = ask(engine, { held, layouts: undefined }) as ScopeRows;
-    const positional = new RowSet();
-    for (const [id] of JSON.parse(changes?.put ?? '') as [string][]) positional.set(id, id);
-    expect((ask(engine) as ScopeRows).digest).to.equal('3c99f5e02fb8cb624da47ed950e8899d');
-    expect([SCOPE.shape, digest, ...positional.sketch(3)]).to.deep.equal([
-      'c131b6d9a667a3721070a4f740166bcc',
-      'd6925ce4df908424a0333e32c0d6f46f',
-      ...[246461142, 1987617641, 2034866930, 3042558219, 2739738073, 2095363521],
-      ...[2692907777, 2221671768, 2185805554],
+    const { digest, changes } = ask(engine, { held }) as ScopeRows;
+    const ids = new RowSet();
+    for (const [id] of rowsInList(JSON.parse(changes?.put ?? '') as RowList)) ids.set(id, id);
+    expect(digest).to.equal('3c99f5e02fb8cb624da47ed950e8899d');
+    expect([...ids.sketch(3)]).to.deep.equal([
+      3087858251, 1136256370, 4186285375, 39615767, 2630720691, 2974437980, 3074224351, 960123669,
+      3610106092,
     ]);
   });
 
@@ -155,7 +154,6 @@ describe('catching up with a scope', function () {
     const engine = await newEngine();
     engine.apply(bodyOf('ban', { user: 'eve' }));
     expect(ask(engine, {}, 'eve')).to.equal('denied');
-    expect(ask(engine, { shape: 'other' }, 'eve')).to.equal('denied');
     expect(ask(engine, { scope: 'salaries' })).to.deep.equal({ kind: 'foreign' });
     for (const prefix of [[], [1], ['w', 'i1'], [null], [['w']]])
       expect(() => ask(engine, { prefix })).to.throw('the scope workspace needs ws as text');

@@ -1,10 +1,13 @@
-/** In edition 3, a shown key is final, and an edit reaches its row or is listed (rules N8, N9). */
+/** A shown key is final, and an edit reaches its row or is listed (rules A47, N8, N9). */
 
 import { expect } from 'chai';
 import { z } from 'zod';
 import { refuse } from '../../src/base/refusal.js';
+import { applyContextOf } from '../../src/engine/contract/apply-context.js';
 import type { ApplyContext, WriteTime } from '../../src/engine/contract/contract.js';
 import { defineService, type Service } from '../../src/engine/service/define.js';
+import { entryText } from '../../src/offline/log/format.js';
+import type { NewKey } from '../../src/offline/log/state.js';
 import { recordWarnings, RowScene } from './scene.js';
 
 const [about, ordering, text] = ['A test', 'causal', z.string()] as const;
@@ -24,9 +27,9 @@ const MOVING: typeof KEYS = {
   crypto: () => crypto.randomUUID(),
 };
 
-const serviceOf = (edition: 2 | 3, setting = 'server'): Service =>
+const serviceOf = (setting: string, logs: 'writes' | 'call' = 'writes'): Service =>
   defineService({
-    ...{ name: 'notes', edition, version: edition - 1, migrations: edition === 3 ? { 2: '' } : {} },
+    ...{ name: 'notes', edition: 3 },
     tables: { notes: { key, columns: { note: text.default('') } } },
     scopes: { workspace: { by: ['ws'], tables: ['notes'], queries: ['all'], allow: () => true } },
     queries: {
@@ -37,13 +40,13 @@ const serviceOf = (edition: 2 | 3, setting = 'server'): Service =>
     },
     updates: {
       start: {
-        ...{ about, ordering, args: z.object({ ws: text, by: text }) },
+        ...{ about, ordering, logs, args: z.object({ ws: text, by: text }) },
         check: () => (isClosed ? refuse('closed') : undefined),
         apply: (db, { ws, by }, context) =>
           db.put('notes', { ws, id: String((KEYS[by] ?? MOVING[by])?.(context)) }),
       },
       defaults: {
-        ...{ about, ordering },
+        ...{ about, ordering, logs },
         args: z.object({
           ws: text,
           counted: z.int().default(() => serial++),
@@ -62,7 +65,7 @@ const serviceOf = (edition: 2 | 3, setting = 'server'): Service =>
         apply: (db, { ws, ...rest }) => db.put('notes', { ws, id: JSON.stringify(rest) }),
       },
       write: {
-        ...{ about, ordering, args: z.object({ ...key, note: text }) },
+        ...{ about, ordering, logs, args: z.object({ ...key, note: text }) },
         apply: (db, { note, ...row }) => db.patch('notes', row, { note }),
       },
       sell: {
@@ -77,6 +80,17 @@ const serviceOf = (edition: 2 | 3, setting = 'server'): Service =>
       stamp: {
         ...{ about, ordering, args: z.object(key) },
         apply: (db, row, { stamp }) => db.put('notes', { ...row, note: stamp }),
+      },
+      tally: {
+        ...{ about, ordering, logs, args: z.object({ ws: text }) },
+        apply(db, { ws }, { id, timeMs }) {
+          db.put('notes', { ws, id });
+          db.ensure('notes', { ws, id: new Date(timeMs).toISOString().slice(0, 10) });
+        },
+      },
+      drop: {
+        ...{ about, ordering, args: z.object(key) },
+        apply: (db, row) => db.remove('notes', row),
       },
       buggy: {
         ...{ about, ordering, args: z.object({ ws: text }) },
@@ -100,7 +114,7 @@ const serviceOf = (edition: 2 | 3, setting = 'server'): Service =>
     },
   });
 
-const [SECOND, THIRD, PAGE] = [serviceOf(2), serviceOf(3), serviceOf(3, 'page')];
+const PAGE = serviceOf('page');
 
 async function offlinePage(rows: RowScene, init: Parameters<RowScene['open']>[0] = {}) {
   const { tab, store, watch } = await rows.open({ service: PAGE, ...init });
@@ -119,10 +133,12 @@ async function offlinePage(rows: RowScene, init: Parameters<RowScene['open']>[0]
   };
 }
 
-const play = (test: (rows: RowScene) => Promise<void>, service = THIRD): Promise<void> =>
-  RowScene.playIn({ service }, test);
+const play = (
+  test: (rows: RowScene) => Promise<void>,
+  service = serviceOf('server'),
+): Promise<void> => RowScene.playIn({ service }, test);
 
-describe('an update of edition 3 on a device', function () {
+describe('an update on a device', function () {
   this.timeout(60_000);
   const warnings = recordWarnings();
   beforeEach(() => void (isClosed = false));
@@ -283,30 +299,130 @@ describe('an update of edition 3 on a device', function () {
         expect(await rows.query('all')).to.deep.include({ id, note: 'paid' });
       }));
   }
+});
 
-  it('waits for a cluster of edition 2', () =>
-    play(async (rows) => {
-      const { call, store, tab, send, shown } = await offlinePage(rows);
-      await call('start', { by: 'timeMs' });
-      const before = shown();
-      tab.goOnline();
-      await rows.scene.becomes(
-        'a reason',
-        () => store.status.get().error?.message.includes('edition 3') === true,
-      );
-      await rows.release(THIRD);
+describe('a logged call on a device', function () {
+  this.timeout(60_000);
+  const init = { service: serviceOf('page', 'call') };
+  const service = serviceOf('server', 'call');
+  beforeEach(() => void (isClosed = false));
+
+  it('keeps the keys from its id, its random numbers and its defaults, and hides its mark', () =>
+    RowScene.playIn({ service, keepHistoryMs: 60_000 }, async (rows) => {
+      const { call, shown, send, store } = await offlinePage(rows, init);
+      for (const by of ['id', 'random', 'math']) await call('start', { by });
+      await call('defaults', { lines: [{}] });
+      for (const { id } of shown()) await call('write', { id, note: 'edited' });
+      const [before, { pending }] = [shown(), store.status.get()];
+      expect(before.map(({ note }) => note)).to.deep.equal(Array(4).fill('edited'));
       await send();
       expect(await rows.query('all')).to.deep.equal(before);
-    }, SECOND));
+      const { value: first } = await (await rows.scene.client()).changes().next();
+      for (const args of [pending[0]?.args, first?.args])
+        expect(args).to.deep.equal({ ws: 'w', by: 'id' });
+    }));
 
-  it('keeps the rules of the page of edition 2 that has queued it', () =>
+  it('shows a row whose key comes from the time only once it is done', () =>
     play(async (rows) => {
-      const { call, store, shown } = await offlinePage(rows, { service: SECOND });
-      await call('start', { by: 'date' });
-      await call('write', { id: shown()[0]?.id, note: 'kept' });
-      await store.close();
-      await rows.release(THIRD);
-      await rows.drained((await rows.open({ service: PAGE })).store);
-      expect(await rows.query('all')).to.have.nested.property('0.note', 'kept');
-    }, SECOND));
+      const { call, shown, send } = await offlinePage(rows, init);
+      for (const by of ['timeMs', 'date', 'stamp']) await call('start', { by });
+      const id = await call('tally', {});
+      expect(shown()).to.deep.equal([{ id, note: '' }]);
+      await send();
+      const stored = await rows.query('all');
+      expect(stored).to.have.length(5);
+      await rows.scene.becomes(
+        'all rows',
+        () => JSON.stringify(shown()) === JSON.stringify(stored),
+      );
+    }, service));
+
+  it('draws from its id alone, in the same way in every release', () => {
+    const drawn = (stamp: string) =>
+      applyContextOf({ user: 'ann', id: 'session1:1', stamp, isMarked: true }).random();
+    expect(drawn('a')).to.equal(drawn('b')).and.equal(0.20315659876980519);
+  });
+
+  it('is listed if it misses its row', () =>
+    play(async (rows) => {
+      const { call, send, store } = await offlinePage(rows, init);
+      await call('write', { id: await call('start', { by: 'id' }), note: 'kept' });
+      isClosed = true;
+      await send();
+      expect(store.status.get().failed.map(({ args }) => args['note'])).to.deep.equal([
+        undefined,
+        'kept',
+      ]);
+    }, service));
+});
+
+describe('the queue of a page of edition 2', function () {
+  this.timeout(60_000);
+  beforeEach(() => void (isClosed = false));
+
+  /** Such a page has shown a time in a key this much before the call. */
+  const SHOWN_EARLIER_MS = 1013;
+  const SHOWN: Record<string, (timeMs: number) => string> = {
+    timeMs: (timeMs) => String(timeMs - SHOWN_EARLIER_MS),
+    date: (timeMs) => new Date(timeMs - SHOWN_EARLIER_MS).toISOString(),
+  };
+
+  /**
+   * Stores a new row and `edit` as that page has. The row's update is queued, or is sent without a time of its own.
+   * Returns the shown key.
+   */
+  async function store(rows: RowScene, by: string, state: string, edit: string): Promise<string> {
+    const { tab, store } = await rows.open({ service: null });
+    await rows.scene.becomes('a connection', () => store.status.get().connection === 'connected');
+    tab.goOffline();
+    const creator = await store.update('start', { ws: 'w', by });
+    const { timeMs = 0 } = store.status.get().pending[0] ?? {};
+    await rows.scene.world.pause(5000);
+    if (state !== 'queued') {
+      tab.loses = state === 'sent' ? ['updated'] : [];
+      tab.goOnline();
+      while (((await rows.query('all')) as object[]).length === 0)
+        await rows.scene.world.pause(100);
+      if (state === 'done') await rows.drained(store);
+    }
+    await store.close();
+    const id = SHOWN[by]?.(timeMs) ?? '';
+    const args = { ws: 'w', id, ...(edit === 'write' && { note: 'edited' }) };
+    const newKeys: NewKey[] = [{ key: ['w', id], creator, isProvisional: true }, { key: [id] }];
+    const entry = { operation: edit, args, timeMs, dependsOn: null, newKeys, reads: 7 } as const;
+    await rows.logs
+      .named('tracker')
+      .open()
+      .exchange(0, [entryText({ kind: 'queue', ...entry })]);
+    return id;
+  }
+
+  for (const by of Object.keys(SHOWN)) {
+    for (const edit of ['write', 'drop']) {
+      it(`arrives with the key that it has shown from ${by}, and ${edit} reaches that row`, () =>
+        play(async (rows) => {
+          const id = await store(rows, by, 'queued', edit);
+          const page = await rows.open({ service: PAGE });
+          await rows.drained(page.store);
+          expect(page.store.status.get().failed).to.deep.equal([]);
+          expect(await rows.query('all')).to.deep.equal(
+            edit === 'write' ? [{ id, note: 'edited' }] : [],
+          );
+        }));
+
+      for (const state of ['sent', 'done'])
+        it(`lists ${edit} if the update with its key from ${by} was ${state} before`, () =>
+          play(async (rows) => {
+            await store(rows, by, state, edit);
+            const before = await rows.query('all');
+            const page = await rows.open({ service: PAGE });
+            await rows.drained(page.store);
+            const { failed } = page.store.status.get();
+            expect(failed.map(({ operation, outcome }) => [operation, outcome])).to.deep.equal([
+              [edit, 'refused'],
+            ]);
+            expect(await rows.query('all')).to.deep.equal(before);
+          }));
+    }
+  }
 });

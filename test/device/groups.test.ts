@@ -288,13 +288,13 @@ describe('the test kit', function () {
     expect(await check({ typo: { needs: () => [{ dirctory: {} }] } })).to.include('no scope');
   });
 
-  it('only warns if that query has no `needs`, so that tests of release 0.3.0 pass', async () => {
+  it('also fails such a query without `needs`', async () => {
     const service = defineService({
       ...input,
       scopes: { all: { by: ['ws'], tables: ['issues'], queries: ['people'], allow: () => true } },
       queries: { people: { ...common, run: (db) => db.all('SELECT name FROM people').length } },
     });
-    expect((await checkConvergence(service, workload)).warnings?.join()).to.include(
+    expect(await checkConvergence(service, workload).catch(String)).to.include(
       'the local query people reads people, which the scope all does not list',
     );
   });

@@ -99,25 +99,6 @@ describe('rows in a folder', () => {
     expect(filesWith('Tuesday')).to.deep.equal([]);
   });
 
-  it('leave the files at a logout by release 0.3.0, which clears only its own logs', async () => {
-    const service = trackerOf(defineService);
-    await using cluster = await startCluster({ service, replicas: 1 });
-    const store = await openStore(cluster.frontends, {
-      storage,
-      user: 'bob',
-      device: onDevice(service),
-    });
-    await store.update('fill', { ws: 'w', from: 0, count: 3 });
-    await issueOnce(store, isConfirmed);
-    await store.close();
-    expect(filesWith('Tuesday')).to.not.deep.equal([]);
-    for (const name of [...Array(16).keys(), 'slots']) {
-      const log = await openRowLog(`${storage}/rows/${name}`, 'bob');
-      await closing(log, log.clear());
-    }
-    expect(filesWith('Tuesday')).to.deep.equal([]);
-  });
-
   it('stay a log without gaps through deletions and damage', async () => {
     const folder = join(root, 'texts');
     const exchange = async (request: TextExchange) => {

@@ -72,8 +72,8 @@ class Replica {
     this.engine.apply({ ...body, args, stamp } as unknown as UpdateBody);
   }
 
-  ask(workspace: number, holdings: Holdings = {}, page: object = { layouts: {} }): RowsAnswer {
-    const args = { scope: 'workspace', prefix: [workspace], ...page, ...holdings };
+  ask(workspace: number, holdings: Holdings = {}): RowsAnswer {
+    const args = { scope: 'workspace', prefix: [workspace], layouts: {}, ...holdings };
     const call = { operation: ROWS.name, args, user: 'ann', precondition: null };
     return (this.engine.read(call) as { value: unknown }).value as RowsAnswer;
   }
@@ -178,10 +178,6 @@ describe('the open scopes of a replica', function () {
       'the scope workspace [1] has more than 100000 rows or 64 MiB, so its queries need the network',
     ]);
     expect(fill()).to.be.above(1);
-    const released = { shape: CELLS.scopes?.byName.get('workspace')?.shape };
-    expect(() => replica.ask(1, {}, released))
-      .to.throw('more than 100000 rows')
-      .with.property('code', 'TOO_LARGE');
     replica.write('remove', { ws: 1, n: 1 });
     expect(replica.ask(1)).to.include({ kind: 'preparing' });
   });

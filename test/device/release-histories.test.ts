@@ -1,6 +1,6 @@
 /**
  * Draws histories of releases, and upgrades pages and cluster in any order, with pending edits (rules A44, A47). Each
- * value names the column that it was written to, so a value under another name shows. Edition 3 adds keys of
+ * value names the column that it was written to, so a value under another name shows. A history also has keys of
  * every kind, removals by a colleague, and a restore (rules N8, N9).
  */
 
@@ -93,14 +93,14 @@ function releaseAfter({ tables }: Release, id: string, random: Random): Release 
 }
 
 /** Each column has an update, and an optional argument of the update that creates a row. */
-function serviceOf(releases: readonly Release[], edition: 2 | 3, isClosed: () => boolean): Service {
+function serviceOf(releases: readonly Release[], isClosed: () => boolean): Service {
   const { tables } = releases.at(-1) as Release;
   const [text, kind] = [z.string(), { about: 'A test', ordering: 'causal' }];
   const key = { ws: text, id: text };
   const each = <Value>(items: readonly Named[], entryOf: (item: Named) => [string, Value]) =>
     Object.fromEntries(items.map(entryOf));
   let draws = 0;
-  const keyArguments = edition === 3 && {
+  const keyArguments = {
     by: text.optional(),
     drawn: z.int().default(() => draws++),
   };
@@ -139,7 +139,7 @@ function serviceOf(releases: readonly Release[], edition: 2 | 3, isClosed: () =>
     ]),
   ];
   return defineService({
-    ...{ name: 'history', edition, version: releases.length },
+    ...{ name: 'history', edition: 3, version: releases.length },
     migrations: Object.fromEntries(
       releases.slice(1).map(({ migration }, at) => [at + 2, migration]),
     ),
@@ -189,7 +189,6 @@ function shows({ columns }: Table, row: Row, edit: Edit): boolean {
 
 class History {
   readonly counts = { values: 0, hidden: 0, done: 0, listed: 0, missed: 0, lost: 0 };
-  readonly #edition: 2 | 3;
   readonly #logs = new MemoryLogs();
   /** The key under which the page has first shown each row. */
   readonly #keys = new Map([['first 0', 'first 0']]);
@@ -210,8 +209,7 @@ class History {
   #isOffline = false;
   #isClosed = false;
 
-  constructor(seed: number, edition: 2 | 3) {
-    this.#edition = edition;
+  constructor(seed: number) {
     const random = (this.#random = new SeededRandom(seed));
     const columns = ['a', 'b'].map((name) => ({ id: `first${name}`, name }));
     const releases = [
@@ -221,7 +219,7 @@ class History {
       releases.push(releaseAfter(releases.at(-1) as Release, `v${releases.length + 1}`, random));
     this.#releases = releases;
     this.#services = releases.map((_, at) =>
-      serviceOf(releases.slice(0, at + 1), edition, () => this.#isClosed),
+      serviceOf(releases.slice(0, at + 1), () => this.#isClosed),
     );
     this.#order = pick(random, [undefined, 'dependencies'] as const);
   }
@@ -233,7 +231,7 @@ class History {
       await rows.update('createfirst', { id: 'first 0', firsta: valueOf('first 0', 'firsta') });
       await this.#load(0);
       await this.#actFor(EVENTS);
-      if (this.#edition === 2 || this.#random.below(2) === 0) return this.#settle();
+      if (this.#random.below(2) === 0) return this.#settle();
       const { world } = rows.scene;
       const backup = {
         ...(await backUp(world)),
@@ -260,7 +258,7 @@ class History {
 
   async #actFor(events: number): Promise<void> {
     for (let count = 0; count < events; count++) {
-      if (this.#edition === 3 && this.#random.below(8) === 0) await this.#removeRow();
+      if (this.#random.below(8) === 0) await this.#removeRow();
       await this.#act(++this.#events);
       await this.#rows.scene.world.pause(pick(this.#random, [0, 0, 3000]) as number);
     }
@@ -310,8 +308,7 @@ class History {
     known.add(row);
     const fields = column && { [edited === undefined ? column : 'value']: valueOf(row, column) };
     const operation = edited === undefined ? `create${table.id}` : `set${column}`;
-    const by =
-      this.#edition === 3 && edited === undefined ? pick(random, Object.keys(KEY_ENDS)) : undefined;
+    const by = edited === undefined ? pick(random, Object.keys(KEY_ENDS)) : undefined;
     if (edited === undefined && (by ?? 'given') === 'given') this.#keys.set(row, row);
     await this.#page.store.update(operation, {
       ws: 'w',
@@ -356,7 +353,6 @@ class History {
     if (error?.code === 'VERSION') this.counts.hidden++;
     const lasting = this.#tablesAt(VERSIONS - 1).find(({ id }) => id === table.id)?.columns;
     const isKept =
-      this.#edition === 3 &&
       table.id === 'first' &&
       lasting &&
       read.every(({ id }) => lasting.some((each) => each.id === id));
@@ -423,15 +419,14 @@ describe('a history of releases', function () {
   this.timeout(60_000);
   const totals = { values: 0, hidden: 0, done: 0, listed: 0, missed: 0, lost: 0 };
 
-  for (const edition of [2, 3] as const)
-    for (let seed = 1; seed <= SEEDS; seed++) {
-      it(`shows no value of another column, and stores or lists each edit (edition ${edition}, seed ${seed})`, async () => {
-        const history = new History(seed, edition);
-        await history.play();
-        for (const [name, count] of Object.entries(history.counts))
-          totals[name as keyof typeof totals] += count;
-      });
-    }
+  for (let seed = 1; seed <= SEEDS; seed++) {
+    it(`shows no value of another column, and stores or lists each edit (seed ${seed})`, async () => {
+      const history = new History(seed);
+      await history.play();
+      for (const [name, count] of Object.entries(history.counts))
+        totals[name as keyof typeof totals] += count;
+    });
+  }
 
   it('has shown values, hidden answers, and both stored and listed edits', () => {
     for (const [name, count] of Object.entries(totals)) expect(count, name).to.be.above(0);

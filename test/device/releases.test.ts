@@ -25,9 +25,9 @@ interface Release {
 }
 
 /** Without a release, returns version 1. */
-const todoOf = (release?: Release, edition: 2 | 3 = 2): Service =>
+const todoOf = (release?: Release): Service =>
   defineService({
-    ...{ name: 'todo', edition, version: release?.isThird ? 3 : release ? 2 : 1 },
+    ...{ name: 'todo', edition: 3, version: release?.isThird ? 3 : release ? 2 : 1 },
     migrations: release ? { 2: release.migration ?? '', ...(release.isThird && { 3: '' }) } : {},
     tables: { tasks: TASKS, tags: { key }, unlisted: { key }, ...release?.tables },
     scopes: {
@@ -204,8 +204,7 @@ describe('the rows on a device, after a release', function () {
   for (const [form, titleLength] of Object.entries({ steps: 1, 'an image': 10_000 }))
     for (const [what, release] of Object.entries(CHANGES))
       it(`serve both pages before and after the rename of ${what}, from ${form}`, () => {
-        const edition = release.isThird ? 3 : 2;
-        const [first, next] = [todoOf(undefined, edition), todoOf(release, edition)];
+        const [first, next] = [todoOf(), todoOf(release)];
         return RowScene.playIn({ service: first }, async (rows) => {
           await fill(rows, titleLength);
           await visit(rows, {});
@@ -228,15 +227,6 @@ describe('the rows on a device, after a release', function () {
           expect(await offline(rows, next)).to.deep.equal(await rows.query('all'));
         });
       });
-
-  it('fail a query of edition 2 that reads a name which is used again', () =>
-    play(async (rows) => {
-      await fill(rows, 1);
-      await rows.release(todoOf(CHANGES['a column whose name is used again']));
-      const shown = (await rows.open({ service: FIRST })).watch('all');
-      const state = await rows.becomes(shown, 'an error', ({ error }) => error?.code === 'VERSION');
-      expect(state.value).to.equal(undefined);
-    }));
 
   /** Version 2 renames the table, its key and its counter. */
   function tallyOf(version: number): Service {
@@ -311,7 +301,7 @@ describe('the rows on a device, after a release', function () {
       expect(titles.at(-1)).to.deep.include({ value: titled.value, error: null });
     }));
 
-  /** A replica of release 0.5.0 reports that a name has moved, but not where. */
+  /** Stored rows of release 0.5.0 say that a name has moved, but not where. */
   function withoutSteps(message: Message): Message {
     if (message.kind !== 'answered' || !asText(message.value ?? null).includes('"steps"'))
       return message;
@@ -338,21 +328,6 @@ describe('the rows on a device, after a release', function () {
       expect(await offline(rows, renamed)).to.deep.equal(await rows.query('all'));
     }));
 
-  it("give way to the cluster's answer, if that has kept the page's fields", () =>
-    play(async (rows) => {
-      await fill(rows, 1);
-      await rows.release(todoOf({ ...RENAMING, select: 'id, name AS title' }));
-      await rows.agrees((await rows.open(OLD_PAGE)).watch('titles'), 'titles');
-    }));
-
-  it("give way to the cluster's answer, if only its condition reads a renamed column", () =>
-    play(async (rows) => {
-      await fill(rows, 1);
-      await rows.release(todoOf({ ...RENAMING, title: 'name' }));
-      expect(await rows.query('titled')).not.to.deep.equal([]);
-      await rows.agrees((await rows.open(OLD_PAGE)).watch('titled'), 'titled');
-    }));
-
   it('answer an old page, which learns of the release', () =>
     play(async (rows) => {
       await fill(rows, 1);
@@ -364,44 +339,5 @@ describe('the rows on a device, after a release', function () {
       await rows.scene.becomes('a notice', () => store.status.get().error?.code === 'VERSION');
       expect(store.status.get().isOutdated).to.equal(true);
       await rows.agrees(shown, 'titles');
-    }));
-
-  /** A replica of release 0.3.0 ignores this argument, and answers as this build does without it. */
-  function withoutLayouts(message: Message): Message {
-    if (message.kind !== 'client-query') return message;
-    const { layouts: _, ...args } = message.args;
-    return { ...message, args };
-  }
-
-  it('come from a cluster of 0.3.0, and outlast a page whose tables that cluster rejects', () =>
-    play(async (rows) => {
-      await fill(rows, 1);
-      await visit(rows, { change: withoutLayouts });
-      expect(await offline(rows, FIRST)).to.deep.equal(await rows.query('all'));
-      const { tab, store, watch } = await rows.open({ service: SECOND, change: withoutLayouts });
-      const shown = watch('all');
-      await rows.agrees(shown, 'all');
-      expect(store.status.get().error?.message).to.include('reload the page');
-      tab.goOffline();
-      await store.update('put', { ws: 'w', rows: [{ id: 'a' }] });
-      await rows.becomes(shown, '41 tasks', ({ value }) => (value as object[]).length === 41);
-      await store.close();
-      await rows.release(SECOND);
-      await rows.drained((await rows.open()).store);
-      await visit(rows, {});
-      expect(await offline(rows, SECOND)).to.deep.equal(await rows.query('all'));
-    }));
-
-  it('stay current in a page of 0.3.0, whose scope the cluster has only added to', () =>
-    play(async (rows) => {
-      await fill(rows, 1);
-      const { store, watch, received } = await rows.open({ change: withoutLayouts });
-      const shown = watch('all', { table: 'tags' });
-      await rows.answered(shown);
-      await rows.release(SECOND);
-      await rows.update('put', { table: 'labels', rows: [{ id: 'l', colour: 'red' }] });
-      await rows.update('put', { table: 'tags', rows: [{ id: 'new' }] });
-      await rows.agrees(shown, 'all', { table: 'tags' });
-      expect([store.status.get().error, received.rows]).to.deep.equal([null, 41]);
     }));
 });

@@ -24,11 +24,7 @@ async function engineOf(service: Service): Promise<Engine> {
 }
 
 function outcomeOf(engine: Engine, user: string): unknown {
-  const args = {
-    scope: 'workspace',
-    prefix: ['w'],
-    shape: TRACKER.scopes?.byName.get('workspace')?.shape,
-  };
+  const args = { scope: 'workspace', prefix: ['w'], layouts: {} };
   return engine.read({ operation: ROWS.name, args, user, precondition: null });
 }
 

@@ -1,5 +1,4 @@
 import { expect } from 'chai';
-import { canStandIn } from '../../src/device/compat/guesses/stand-in.js';
 import { type Gap, mayRead } from '../../src/device/row-gaps.js';
 import { markOfName, NameHistory } from '../../src/engine/merged/name-history.js';
 
@@ -32,21 +31,5 @@ describe('the gaps in the rows of another version', () => {
       "SELECT 'dueAt' FROM tasks WHERE id IN (1)",
     ];
     expect([...reading, ...others].filter((sql) => mayRead(sql, GAP))).to.deep.equal(reading);
-  });
-
-  it("let the cluster's answer stand in only with the fields of the page's run", () => {
-    const own = [{ id: 'a', notes: '' }];
-    const standsIn = (answer: unknown, value: unknown, gap = GAP) =>
-      canStandIn(answer, { value, selections: [['notes', 'id']] }, [gap]);
-    expect(standsIn([{ id: 'a', notes: 'x', more: 1 }], own)).to.equal(true);
-    expect(standsIn([], own)).to.equal(true);
-    expect(standsIn('x', '')).to.equal(true);
-    expect(standsIn([{ id: 'a', findings: 'x' }], own)).to.equal(false);
-    expect(standsIn(own, own, { ...GAP, cause: 'reused' })).to.equal(false);
-    // A run without rows has only the columns of its statements.
-    expect(standsIn([{ id: 'a', notes: 'x' }], [])).to.equal(true);
-    expect(standsIn({ id: 'a', notes: 'x' }, null)).to.equal(true);
-    expect(standsIn([{ id: 'a', findings: 'x' }], [])).to.equal(false);
-    expect(standsIn([{ id: 'a', notes: 'x', findings: 'x' }], [])).to.equal(false);
   });
 });

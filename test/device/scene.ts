@@ -58,9 +58,7 @@ export interface RowTab {
 function rowsIn(answer: RowsAnswer | null): number {
   if (answer?.kind === 'group') return answer.scopes.reduce((sum, each) => sum + rowsIn(each), 0);
   const put = answer?.kind === 'rows' ? answer.changes?.put : undefined;
-  const list = JSON.parse(put ?? '[]') as RowList;
-  const isPositional = typeof list[0]?.[0] === 'string';
-  return (isPositional ? list : rowsInList(list)).length;
+  return rowsInList(JSON.parse(put ?? '[]') as RowList).length;
 }
 
 export class RowScene {

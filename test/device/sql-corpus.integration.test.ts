@@ -10,7 +10,6 @@ import type { Browser } from '../../lab/soak/browser.js';
 import { launchFirefox } from '../../lab/soak/firefox.js';
 import { onDevice } from '../../src/device-node.js';
 import { DeviceDatabase } from '../../src/device/device-database.js';
-import { DEVICE_FUNCTIONS } from '../../src/engine/sql/functions.js';
 import { loadSqlJsModule } from '../../src/engine/sqlite/sql-js-module.js';
 import {
   type Cluster,
@@ -36,9 +35,6 @@ const SCRIPT = `
   };`;
 
 const CALLS_AT_ONCE = 16;
-
-const ONLY_ON_DEVICE =
-  /calls median|is not JSON: value(.* (is NaN|is Infinity|class Date|key __proto__)|\[0] is undefined)/;
 
 const { FIREFOX } = process.env;
 
@@ -78,19 +74,6 @@ describe('the SQL corpus', () => {
   }
 
   const indexOf = (name: string): number => calls.findIndex(([, args]) => args['name'] === name);
-
-  /** A device also answers some queries that a replica rejects, as in release 0.3.0. */
-  function expectOnDevice(outcomes: readonly string[]): void {
-    const answers = ['returns Date', 'returns NaN'].map((name) => outcomes[indexOf(name)]);
-    expect(answers).to.deep.equal(['"1970-01-01T00:00:00.000Z"', 'null']);
-    expect(outcomes[indexOf('random')]).to.match(/^\["-?\d+"]$/);
-    expect(outcomes[1]).to.equal('[{"median":3,"stdev":2,"reverse":"ba"}]');
-    const isExcused = ([, { name }]: Call, at: number): boolean =>
-      DEVICE_FUNCTIONS.has(String(name)) || ONLY_ON_DEVICE.test(inMemory[at] ?? '');
-    expectAsInMemory(
-      calls.map((call, at) => (isExcused(call, at) ? inMemory : outcomes)[at] ?? ''),
-    );
-  }
 
   function expectAsInMemory(outcomes: readonly string[]): void {
     const differences = calls.flatMap(([, args], at) =>
@@ -138,13 +121,13 @@ describe('the SQL corpus', () => {
   it('has the same outcomes on a device in Node', async () => {
     const options = { storage: join(root, 'device'), user: 'ann', device: onDevice(newService()) };
     await using store = await openStore(cluster.frontends, options);
-    expectOnDevice(await localOutcomes(store, calls));
+    expectAsInMemory(await localOutcomes(store, calls));
   });
 
-  it("finds the extensions and SQLite's own functions after a device has stored an image", async () => {
+  it("finds SQLite's own functions after a device has stored an image", async () => {
     const db = new DeviceDatabase(await loadSqlJsModule(3), null);
     db.export();
-    expect(db.get("SELECT reverse('ab') || log(100) AS text")).to.deep.equal({ text: 'ba2.0' });
+    expect(db.get("SELECT 'ba' || log(100) AS text")).to.deep.equal({ text: 'ba2.0' });
     db.close();
   });
 
@@ -159,7 +142,7 @@ describe('the SQL corpus', () => {
       const text = await page.evaluate<string>(
         `tab(...${JSON.stringify([cluster.frontends, calls])})`,
       );
-      expectOnDevice(JSON.parse(text) as string[]);
+      expectAsInMemory(JSON.parse(text) as string[]);
     } finally {
       site.close();
       await browser.quit();

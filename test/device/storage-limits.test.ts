@@ -5,7 +5,6 @@ import { HearsayError } from '../../src/base/errors.js';
 import { LIMITS } from '../../src/base/limits.js';
 import { entryKey, listingOf } from '../../src/device/storage/row-keys.js';
 import type { QueryState } from '../../src/offline/api.js';
-import { DAY_MS } from '../offline/scene.js';
 import { RowScene, sqlite } from './scene.js';
 
 const MINUTE_MS = 60_000;
@@ -101,7 +100,7 @@ describe('the limits of a device', function () {
       await rows.scene.becomes('no rows', () => storedIn(rows) === '');
     }));
 
-  it('leave the logs of release 0.3.0 alone, until the right ends or that release is long gone', () =>
+  it('delete the logs of release 0.3.0 once they are converted, or their right has ended', () =>
     RowScene.play(
       async (rows) => {
         const append = (log: string, text: string) =>
@@ -111,16 +110,10 @@ describe('the limits of a device', function () {
           await append(`tracker/rows/${slot}`, `{}\nReleased ${ws}.`);
           await rows.update('create', { ws, title: `In ${ws}.` });
         }
-        const { store } = await rows.open({ service: null });
-        const released = store.query('!rows', { scope: 'workspace', prefix: ['a'], shape: '' });
-        await new Promise((resolve) => released.subscribe(({ value }) => value && resolve(value)));
-        await store.close();
         await rows.update('ban', { ws: 'b', user: 'ann' });
         await rows.answered((await rows.open()).watch('counts', { ws: 'a' }));
       },
       5 * MINUTE_MS,
-      async (rows) => void expect(releasedIn(rows)).to.equal('a'),
-      31 * DAY_MS,
       async (rows) => void expect([releasedIn(rows), storedIn(rows)]).to.deep.equal(['', 'a']),
     ));
 

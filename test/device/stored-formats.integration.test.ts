@@ -94,14 +94,14 @@ describe('stored rows', () => {
     renameSync(join(storage, 'rows/0'), join(storage, 'rows/15'));
     const files = rowFilesOf(FOLDER_ROWS, openFolder, storage, 'ann');
     const name = JSON.stringify(['teamPages', TEAM]);
+    const owner = `[ "later releases", ${JSON.stringify(name)} ]`;
     const list = await files.openLog('slots');
-    await closing(list, list.exchange(0, [JSON.stringify({ slots: [[name, 15]] })]));
+    await closing(list, list.exchange(0, [JSON.stringify({ slots: [[owner, 15]] })]));
     expect(await pagesAt(storage, [TEAM])).to.deep.equal(RELEASED_PAGES);
     const texts = await files.openTexts();
     await using _ = { [Symbol.asyncDispose]: () => texts.close() };
     const slots = new RowSlots(files, (request) => texts.exchange(request));
     const released = await slots.texts(name);
-    await slots.reserveTextsSlot();
     await texts.exchange({ changes: [{ key: 'e1', text: 'newer' }] });
     expect([await slots.names(), await slots.texts(name)]).to.deep.equal([[name], released]);
     await slots.drop([name]);

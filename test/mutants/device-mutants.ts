@@ -17,7 +17,7 @@ import type * as storage from '../../src/device/storage/row-storage.js';
 import type * as writer from '../../src/device/row-writer.js';
 import type * as unknownGroup from '../../src/device/unknown-group.js';
 import type * as permissions from '../../src/engine/contract/permissions.js';
-import type * as marked from '../../src/engine/calls/marked-updates.js';
+import type * as untimed from '../../src/device/compat/untimed-updates.js';
 import type * as layout from '../../src/engine/merged/sent-layout.js';
 import type * as movedNames from '../../src/engine/merged/name-history.js';
 import type * as scope from '../../src/engine/merged/scope.js';
@@ -147,7 +147,7 @@ export const DEVICE_MUTANTS: readonly Mutant[] = [
         RowSlots: (Real) => override(Real, { drop: async () => {} }),
       }),
     ],
-    test: inFile('storage-limits', 'leave the logs of release 0.3.0 alone'),
+    test: inFile('storage-limits', 'delete the logs of release 0.3.0'),
   },
   {
     id: 'rows-outlast-right',
@@ -374,15 +374,15 @@ export const DEVICE_MUTANTS: readonly Mutant[] = [
     test: inFile('groups', 'takes its rows from other stored groups'),
   },
   {
-    id: 'mark-for-earlier-service',
-    rule: 'A24',
-    about: 'a replica lists the mark although its service ignores it',
+    id: 'lost-key-unnoticed',
+    rule: 'A47',
+    about: 'a store sends the removal of a row that has got another key',
     wrappers: [
-      wrap<typeof marked>('src/engine/calls/marked-updates.ts', {
-        acceptsMark: () => () => true,
+      wrap<typeof untimed>('src/device/compat/untimed-updates.ts', {
+        usesLostKey: () => () => false,
       }),
     ],
-    test: inFile('random-mark', 'while rm-2 would draw others'),
+    test: inFile('fixed-inputs', 'lists drop if the update'),
   },
   {
     id: 'edit-without-bases',

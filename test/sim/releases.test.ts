@@ -6,12 +6,20 @@ import { playReleases, type ReleasesOptions } from '../../lab/sim/releases/play-
 import { tillService } from '../../lab/sim/releases/till-service.js';
 
 describe('the test of releases', () => {
-  for (let seed = 1; seed <= 30; seed++) {
+  for (let seed = 1; seed <= 10; seed++) {
     it(`passes seed ${seed}`, async () => {
       const { violations, plan } = await playReleases({ seed, forced: seed % 2 === 0 });
       expect(violations, plan).to.deep.equal([]);
     });
   }
+
+  it('holds the strict rule through second bodies, renames and new columns', async function () {
+    this.timeout(300_000);
+    for (let seed = 11; seed <= 30; seed++) {
+      const { violations, plan } = await playReleases({ seed, forced: seed % 2 === 0 });
+      expect(violations, plan).to.deep.equal([]);
+    }
+  });
 
   it('finishes a release whose misfit rows only a late member or branch has stored', async () => {
     const drawn = {

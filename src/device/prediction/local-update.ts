@@ -20,8 +20,8 @@ export class LocalUpdate {
   readonly definition: Update;
   readonly tables: MergedTables;
   readonly hasLookup: boolean;
-  /** Has the arguments of the call, and those of the lookup. */
-  readonly schema: Update['args'];
+  readonly logsCall: boolean;
+  /** For the arguments of the call, and those of the lookup. */
   readonly check: ArgumentCheck;
   readonly callCheck: ArgumentCheck;
   readonly #heldTables: readonly string[];
@@ -37,8 +37,9 @@ export class LocalUpdate {
     this.definition = definition;
     this.tables = tables;
     this.hasLookup = lookup !== undefined;
-    this.schema = lookup === undefined ? args : args.safeExtend(lookup.found.shape);
-    this.check = new ArgumentCheck(operation, this.schema, definition.renamedArgs);
+    this.logsCall = 'logs' in definition && definition.logs === 'call';
+    const schema = lookup === undefined ? args : args.safeExtend(lookup.found.shape);
+    this.check = new ArgumentCheck(operation, schema, definition.renamedArgs);
     this.#heldTables = heldTables;
     this.callCheck = new ArgumentCheck(operation, args, definition.renamedArgs);
   }

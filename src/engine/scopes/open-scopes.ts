@@ -2,12 +2,7 @@
 
 import type { Spool } from '../../base/byte-source.js';
 import { LIMITS } from '../../base/limits.js';
-import {
-  ROW_FORMS,
-  type RowForm,
-  type ScopePrefix,
-  type ScopeRows,
-} from '../../base/rows/rows-query.js';
+import type { ScopePrefix, ScopeRows } from '../../base/rows/rows-query.js';
 import type { StateDatabase } from '../../platform/ports/database.js';
 import type { Scope } from '../merged/scope.js';
 import { PageCache } from './page-cache.js';
@@ -48,7 +43,7 @@ export interface OpenScopesInit {
 export class OpenScopes {
   readonly #init: OpenScopesInit;
   readonly #cache: PageCache;
-  /** By the form of the rows, and the scope's shape, name and prefix. */
+  /** By the scope's name and prefix. */
   readonly #open = new Map<string, OpenScope>();
   /** The scopes whose first scan is under way, or waits. */
   readonly #unscanned = new Set<OpenScope>();
@@ -69,9 +64,9 @@ export class OpenScopes {
     return this.#unscanned.size;
   }
 
-  use(scope: Scope, prefix: ScopePrefix, form: RowForm): OpenScope {
-    const name = JSON.stringify([form, scope.shape, scope.name, ...prefix]);
-    const open = this.#open.get(name) ?? this.#add(name, scope, prefix, form);
+  use(scope: Scope, prefix: ScopePrefix): OpenScope {
+    const name = JSON.stringify([scope.name, ...prefix]);
+    const open = this.#open.get(name) ?? this.#add(name, scope, prefix);
     open.usedAt = this.#floor;
     return open;
   }
@@ -109,7 +104,7 @@ export class OpenScopes {
     if (at < 0) return;
     const key = [at, ...values.slice(scope.by.length)];
     const isWholeKey = values.length === scope.tables[at]?.table.key.length;
-    for (const { index } of ROW_FORMS.flatMap((form) => this.#under(form, scope, values))) {
+    for (const { index } of this.#under(scope, values)) {
       const { notedKeys } = index;
       index.onWrite(key, isWholeKey);
       this.#notedKeys += index.notedKeys - notedKeys;
@@ -137,9 +132,9 @@ export class OpenScopes {
     return Math.min(rows, LIMITS.cachedRowIds);
   }
 
-  #add(name: string, scope: Scope, prefix: ScopePrefix, form: RowForm): OpenScope {
+  #add(name: string, scope: Scope, prefix: ScopePrefix): OpenScope {
     const { db, effort, onSpoolFailure } = this.#init;
-    const reader = new RowReader(db, scope, prefix, form);
+    const reader = new RowReader(db, scope, prefix);
     const onLost = (cause: unknown): void => {
       this.#close(open);
       onSpoolFailure(cause);
@@ -152,13 +147,8 @@ export class OpenScopes {
     return open;
   }
 
-  #under(form: RowForm, scope: Scope, values: ScopePrefix): OpenScope[] {
-    const name = JSON.stringify([
-      form,
-      scope.shape,
-      scope.name,
-      ...values.slice(0, scope.by.length),
-    ]);
+  #under(scope: Scope, values: ScopePrefix): OpenScope[] {
+    const name = JSON.stringify([scope.name, ...values.slice(0, scope.by.length)]);
     if (values.length < scope.by.length)
       return [...this.all].filter((each) => each.name.startsWith(name.slice(0, -1)));
     const open = this.#open.get(name);

@@ -4,13 +4,12 @@ import { digestOf } from '../../base/digest.js';
 import { HearsayError } from '../../base/errors.js';
 import { headingOf, type RowTexts } from '../../base/rows/row-list.js';
 import { ID_DIGITS } from '../../base/rows/row-set.js';
-import type { RowForm, RowValue, ScopePrefix } from '../../base/rows/rows-query.js';
+import type { RowValue, ScopePrefix } from '../../base/rows/rows-query.js';
 import type { SqlValue, StateDatabase } from '../../platform/ports/database.js';
 import { exactly, valueNamer } from '../merged/sent-layout.js';
 import type { Scope, ScopeTable } from '../merged/scope.js';
 import { listOf } from '../merged/stored-layout.js';
 
-/** In the positional form, `heading` is empty and `text` is a `PositionalRow`. */
 export interface ReadRow extends RowTexts {
   /** The index of the table and the key after the prefix, as JSON. */
   readonly key: string;
@@ -31,15 +30,8 @@ export class RowReader {
   readonly #db: Reading;
   readonly #prefix: ScopePrefix;
   readonly #tables: readonly Statements[];
-  readonly #form: RowForm;
 
-  constructor(
-    db: StateDatabase,
-    scope: Pick<Scope, 'by' | 'tables'>,
-    prefix: ScopePrefix,
-    form: RowForm,
-  ) {
-    this.#form = form;
+  constructor(db: StateDatabase, scope: Pick<Scope, 'by' | 'tables'>, prefix: ScopePrefix) {
     this.#db = db as Reading;
     this.#prefix = prefix;
     this.#tables = scope.tables.map((table) => statementsOf(table, scope.by));
@@ -91,7 +83,6 @@ export class RowReader {
       throw new HearsayError('INVALID', message);
     }
     const key = JSON.stringify(selected.slice(0, keys.length + 1));
-    if (this.#form === 'positional') return readRow(key, '', selected);
     const named = name(selected);
     const values = [...selected.slice(1, keys.length + 1), ...Object.values(named)];
     return readRow(key, headingOf(merged.name, named), values);

@@ -8,7 +8,6 @@ import { CELL_WORDS } from '../../base/rows/row-sketch.js';
 import {
   type Holdings,
   type PrefixesOf,
-  type RowForm,
   ROWS,
   type RowsAnswer,
   type ScopePrefix,
@@ -38,7 +37,7 @@ const SCOPE = z.object({
 });
 
 const LAYOUTS = z.record(z.string(), z.string());
-const ONE = SCOPE.extend({ shape: z.string().optional(), layouts: LAYOUTS.optional() });
+const ONE = SCOPE.extend({ layouts: LAYOUTS });
 const GROUP = z.object({ scopes: z.array(SCOPE), layouts: LAYOUTS });
 
 /** A replica's scopes, as one caller may use them. */
@@ -48,7 +47,7 @@ export interface RowSource {
   admit(scope: Scope, prefix: ScopePrefix): void;
   spareMarks?(prefixesOf: PrefixesOf): readonly string[] | undefined;
   /** Returns null while the replica is still reading the scope. */
-  rowsOf(scope: Scope, prefix: ScopePrefix, form: RowForm, holdings: Holdings): ScopeRows | null;
+  rowsOf(scope: Scope, prefix: ScopePrefix, holdings: Holdings): ScopeRows | null;
 }
 
 interface Wanted {
@@ -75,17 +74,13 @@ function wantedIn(request: z.output<typeof SCOPE>, { scopes }: RowSource): Wante
 }
 
 function answerOne(request: z.output<typeof ONE>, source: RowSource): RowsAnswer {
-  const { shape, layouts } = request;
   const wanted = wantedIn(request, source);
   if (wanted === undefined) return { kind: 'foreign' };
   const { scope, prefix, holdings } = wanted;
-  // The right comes first, so that a device with other tables also learns that its right has ended.
   source.admit(scope, prefix);
-  const served = layouts === undefined ? scope.withShape(shape) : scope;
-  if (served === undefined) return { kind: 'foreign' };
-  const rows = source.rowsOf(served, prefix, layouts ? 'named' : 'positional', holdings);
+  const rows = source.rowsOf(scope, prefix, holdings);
   if (rows === null) return { kind: 'preparing' };
-  return layouts === undefined ? rows : withLayouts(rows, [wanted], layouts, source);
+  return withLayouts(rows, [wanted], request.layouts, source);
 }
 
 function answerGroup({ scopes, layouts }: z.output<typeof GROUP>, source: RowSource): RowsAnswer {
@@ -124,7 +119,7 @@ function rowsOfAll(
   for (const wanted of all) {
     const isDeferred = length > GROUP_LENGTH || !(isWatch || describesRows(wanted));
     const holdings = isDeferred ? {} : wanted.holdings;
-    const rows = source.rowsOf(wanted.scope, wanted.prefix, 'named', holdings);
+    const rows = source.rowsOf(wanted.scope, wanted.prefix, holdings);
     if (rows === null) return 'preparing';
     const { kind, digest, count, changes } = rows;
     total += count;

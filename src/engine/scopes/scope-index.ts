@@ -22,7 +22,7 @@ const SKIMMED_ROWS = 16;
 const LATEST_LENGTH = 8 * 1024;
 
 export const changesOf = (rows: readonly ReadRow[], removed: readonly string[]): RowChanges => ({
-  put: rows[0]?.heading === '' ? `[${rows.map(({ text }) => text).join(',')}]` : rowListOf(rows),
+  put: rowListOf(rows),
   removed,
 });
 

@@ -6,13 +6,7 @@ import type { Claims } from '../../base/claims.js';
 import { HearsayError, thrownText } from '../../base/errors.js';
 import { LIMITS } from '../../base/limits.js';
 import { show } from '../../base/text/phrases.js';
-import type {
-  Holdings,
-  RowForm,
-  RowsAnswer,
-  ScopePrefix,
-  ScopeRows,
-} from '../../base/rows/rows-query.js';
+import type { Holdings, RowsAnswer, ScopePrefix, ScopeRows } from '../../base/rows/rows-query.js';
 import type { StateDatabase } from '../../platform/ports/database.js';
 import type { QueryCall } from '../../wire/messages.js';
 import type { ServiceScopes } from '../service/define.js';
@@ -39,8 +33,6 @@ const WARNED_FILLS = [1, 0.8];
 export interface ScopeHost {
   /** Returns storage for the indexes that do not fit into memory. @default in memory */
   readonly newSpool?: (() => Spool) | undefined;
-  /** Whether devices may mark their updates (rule A24). @default they may not */
-  readonly acceptsMark?: () => boolean;
   /** Logs a warning. Equal warnings about one subject may be left out. */
   readonly warn: (subject: string, line: string) => void;
 }
@@ -79,7 +71,7 @@ export class ScopeServer {
     return fills;
   }
 
-  /** Throws HearsayError UNAUTHORIZED if the service refuses, and TOO_LARGE as `tooLargeAnswer` does. */
+  /** Throws HearsayError UNAUTHORIZED if the service refuses. */
   answer({ args, user }: QueryCall, claims: Claims | undefined): RowsAnswer {
     const mayWork = this.#effort.rows < this.#turnEndsAt;
     const request: Request = { mayWork, hasWaited: false, tooLarge: null };
@@ -89,7 +81,7 @@ export class ScopeServer {
       spareMarks: (prefixesOf) => this.#scopes.spareMarksIn?.(this.#db, prefixesOf),
       rowsOf: (...part) => this.#rowsOf(request, ...part),
     });
-    if (request.tooLarge !== null) return tooLargeAnswer(request.tooLarge, 'layouts' in args);
+    if (request.tooLarge !== null) return { kind: 'foreign', tooLarge: sizeText(request.tooLarge) };
     if (answer.kind !== 'preparing' || !request.hasWaited) return answer;
     const pauseMs = Math.min(PAUSE_MS_MAX, PAUSE_MS * (1 + (this.#open?.waitingScans ?? 0)));
     return { kind: 'preparing', pauseMs };
@@ -112,18 +104,16 @@ export class ScopeServer {
     request: Request,
     scope: Scope,
     prefix: ScopePrefix,
-    form: RowForm,
     holdings: Holdings,
   ): ScopeRows | null {
     const [open, rows] = this.#change((all) => {
-      const used = all.use(scope, prefix, form);
+      const used = all.use(scope, prefix);
       const isReady = this.#prepare(request, all, used);
       if (isReady && used.index.isTooLarge) request.tooLarge = used;
       const mustWait = holdings.held !== undefined && !request.mayWork;
       request.hasWaited ||= mustWait;
       const mayAnswer = isReady && !mustWait && request.tooLarge === null;
-      const acceptsMark = this.#host?.acceptsMark?.() === true;
-      return [used, mayAnswer ? rowsIn(used, holdings, acceptsMark) : null] as const;
+      return [used, mayAnswer ? rowsIn(used, holdings) : null] as const;
     });
     this.#warnIfDue(open);
     // A watch of a scope that is too large would make the replica count the rows after each write.
@@ -172,10 +162,7 @@ export class ScopeServer {
     if (all === null || this.#isChanging) return;
     const values = Object.values(fields);
     this.#isChanging = true;
-    for (const scope of this.#scopes.byName.values()) {
-      all.onWrite(scope, table, values);
-      for (const earlier of scope.earlier) all.onWrite(earlier, table, values);
-    }
+    for (const scope of this.#scopes.byName.values()) all.onWrite(scope, table, values);
     this.#isChanging = false;
   }
 
@@ -212,21 +199,15 @@ function scanForOthers(all: OpenScopes, next: OpenScope): void {
 }
 
 /** The index must equal the state. */
-function rowsIn(open: OpenScope, holdings: Holdings, acceptsMark: boolean): ScopeRows {
+function rowsIn(open: OpenScope, holdings: Holdings): ScopeRows {
   const { index, head } = open;
   const { digest, size: count } = index.rows;
   const isHead = holdings.sketch === undefined && holdings.held === undefined;
-  if (isHead && head?.digest === digest && head.acceptsMark === acceptsMark) return head;
+  if (isHead && head?.digest === digest) return head;
   const lacking = lackingRows(index, holdings);
-  const answer = { kind: 'rows', digest, count, acceptsMark, ...lacking } as const;
+  const answer = { kind: 'rows', digest, count, ...lacking } as const;
   if (isHead) open.head = answer;
   return answer;
-}
-
-/** A page of release 0.3.0 names no layouts. It gets an error, because `foreign` would make it ask for a reload. */
-function tooLargeAnswer(open: OpenScope, namesLayouts: boolean): RowsAnswer {
-  if (!namesLayouts) throw new HearsayError('TOO_LARGE', sizeText(open));
-  return { kind: 'foreign', tooLarge: sizeText(open) };
 }
 
 function sizeText({ scope, prefix, index }: OpenScope): string {

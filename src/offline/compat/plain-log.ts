@@ -1,4 +1,4 @@
-/** The logs of rows that release 0.3.0 keeps in a folder. */
+/** The logs of rows that release 0.3.0 has kept in a folder. */
 
 import { destroyLevel } from '../../platform/journal/level-database.js';
 import type { SharedLog } from '../../platform/ports/shared-log.js';
@@ -16,7 +16,7 @@ const PLAIN: Form = {
   close() {},
 };
 
-/** Opens a log of rows that release 0.3.0 may use too. The log is a cache, so the store empties a damaged log. */
+/** Opens such a log. The log is a cache, so the store empties a damaged log. */
 export async function openRowLog(folder: string): Promise<SharedLog> {
   const level = await openCache(folder);
   const found = await valuesIn(level).catch(() => null);

@@ -1,4 +1,4 @@
-/** Places a user's rows among the databases of release 0.3.0, so that a logout by either release deletes all rows (rule A42). */
+/** The databases with a user's rows: the text store, and the logs of release 0.3.0 (rule A42). */
 
 import type { SharedLog } from '../../platform/ports/shared-log.js';
 import type { TextStore } from '../../platform/ports/text-store.js';
@@ -7,7 +7,7 @@ import { closing, type OpenLog, type RowPlatform } from '../storage/row-platform
 /** Release 0.3.0 has a log for each of so many scopes, and the log `slots`. */
 export const SLOTS = 16;
 
-/** Release 0.3.0 clears each slot at a logout. So the text store is in the slot that 0.3.0 takes last. */
+/** The text store has the name of the last slot. */
 export const TEXTS_SLOT = SLOTS - 1;
 
 export type RowLogName = number | 'slots';
@@ -46,7 +46,7 @@ export async function clearRows(files: RowFiles): Promise<void> {
     await closing(log, log.clear());
   };
   const slots = Array.from({ length: TEXTS_SLOT }, (_, slot) => clearLog(slot));
-  // One failure must not keep other rows. The list stays with the texts, so that release 0.3.0 does not reuse their slot.
-  const results = await Promise.allSettled([clearTexts().then(() => clearLog('slots')), ...slots]);
+  // One failure must not keep other rows.
+  const results = await Promise.allSettled([clearTexts(), clearLog('slots'), ...slots]);
   for (const result of results) if (result.status === 'rejected') throw result.reason;
 }

@@ -21,7 +21,6 @@ import {
   type Pending,
   pendingWith,
   see,
-  settledOf,
   sizeOf,
   type StoreState,
 } from './state.js';
@@ -45,7 +44,6 @@ export function queueAtItsTime(state: StoreState, entry: EntryOf<'queue'> & Auth
   const isOrphan = isFromOutdatedTab(state, entry) || undefined;
   const { session } = state;
   assert(session !== null, 'an update was queued before its store was opened');
-  const settledAtCall = settledOf(state);
   const n = ++state.n;
   const update: QueuedUpdate = frozen({ id: `${session}:${n}`, ...callIn(entry) });
   const revision =
@@ -73,7 +71,6 @@ export function queueAtItsTime(state: StoreState, entry: EntryOf<'queue'> & Auth
       revision,
       newKeys,
       isOrphan,
-      settledAtCall,
       ...UNSENT,
     };
     if (entry.keepsLast !== true) dropIfReplaced(state, pending);
@@ -109,14 +106,22 @@ export function claim(
     if (other.n < last.n && !batch.has(other)) other.isOvertaken = true;
   }
   for (const [index, pending] of claimed.entries()) {
-    pending.body ??= updates[index]?.body as Body;
+    if (pending.body === null) setBody(pending, updates[index]?.body as Body);
     pending.claim = serial;
     pending.attempts++;
     pending.doubts += pending.wasDone === true ? 2 : 1;
     pending.wasDone = undefined;
-    state.stamp = laterStamp(state.stamp, pending.body.stamp);
+    state.stamp = laterStamp(state.stamp, (pending.body as Body).stamp);
   }
   return true;
+}
+
+function setBody(pending: Pending, body: Body): void {
+  pending.body = body;
+  if (body.calledAtMs === undefined) return;
+  pending.update = frozen({ ...pending.update, timeMs: body.calledAtMs, isFixed: true });
+  // The new keys of an update with a fixed time would count as its bases.
+  pending.newKeys = undefined;
 }
 
 /** Applies the attempts of one claim, and passes each acknowledged update to `onDone`. */

@@ -12,15 +12,12 @@ import {
   callIn,
   type EntryOf,
   frozen,
-  type NewKey,
   numberIn,
-  type Pending,
   pendingWithId,
   type Repeat,
   sessionIn,
   settledOf,
   sizeOf,
-  type StoredUpdate,
   type StoreState,
 } from './state.js';
 import { CreatedRows } from '../sending/created-rows.js';
@@ -55,11 +52,9 @@ export function followsLaterUpdate(
   for (const { update, n } of pending) if (n > numberIn(id)) later.add(update);
   if (listed !== undefined && later.areNeededBy(listed)) return !hasKeyFromId(listed, judge);
   const { newKeys = [] } = repeats.get(id) ?? {};
-  const creates = (each: Pending, key: NewKey): boolean =>
-    (listed as StoredUpdate | undefined)?.isFixed === true
-      ? each.update.id === key.creator
-      : judge.guard.creates(each, key);
-  return newKeys.some((key) => (pending.find((each) => creates(each, key))?.n ?? 0) > numberIn(id));
+  return newKeys.some(({ creator }) =>
+    pending.some(({ update, n }) => update.id === creator && n > numberIn(id)),
+  );
 }
 
 /** A retry at the end of the queue gets a new id, and must not change a key that the device has shown (rule N8). */
@@ -104,7 +99,6 @@ export function retry(
       revision,
       rank,
       ...(rank === undefined && { calledAfter: state.n }),
-      settledAtCall: state.settled,
       renewedAt: state.claims,
       isOvertaken: true,
     });

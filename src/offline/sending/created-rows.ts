@@ -1,4 +1,4 @@
-/** Keeps an edit with fixed inputs behind the update that creates its row. The cluster would refuse it otherwise (rule N9). */
+/** Keeps an edit behind the update that creates its row. The cluster would refuse it otherwise (rule N9). */
 
 import type { StoredUpdate } from '../log/state.js';
 import type { UpdateJudge } from './update-judge.js';
@@ -19,7 +19,6 @@ export class CreatedRows {
   }
 
   areNeededBy(edit: StoredUpdate): boolean {
-    if (edit.isFixed !== true) return false;
     for (const update of this.#unread.splice(0)) {
       const { created, named } = this.#judge.rowUseOf(update);
       for (const row of created) this.#created.add(row);

@@ -72,10 +72,7 @@ export class ScopeMistakes {
 
 function rowsOf(state: StateDatabase, { scope, prefix }: Part): string {
   const rows = scope.tables.flatMap((table) =>
-    new RowReader(state, { by: scope.by, tables: [table] }, prefix, 'named').readAfter(
-      null,
-      ROWS_A_TABLE,
-    ),
+    new RowReader(state, { by: scope.by, tables: [table] }, prefix).readAfter(null, ROWS_A_TABLE),
   );
   return rowListOf(rows);
 }

@@ -1,18 +1,18 @@
-/** Converts the rows that release 0.3.0 sends and stores. The scope must have the shape of those rows (rule A44). */
+/** Converts the rows that release 0.3.0 has stored. The scope must have the shape of those rows (rule A44). */
 
 import { headingOf, rowListOf, type RowTexts } from '../../../base/rows/row-list.js';
 import { ID_DIGITS } from '../../../base/rows/row-set.js';
-import type { PositionalRow, RowValue } from '../../../base/rows/rows-query.js';
+import type { RowValue } from '../../../base/rows/rows-query.js';
 import { valueNamer } from '../../../engine/merged/sent-layout.js';
 import type { Scope, ScopeTable } from '../../../engine/merged/scope.js';
 import type { ImageSchema } from '../../group-schema.js';
 import { type Image, keyInGroup, type Step } from '../../storage/row-changes.js';
 
-const POSITIONAL = /^\[\["[\da-f]+",\d/;
+/** `table` is an index into the scope's tables. */
+type PositionalRow = readonly [id: string, table: number, ...values: RowValue[]];
 
-/** Returns a `RowList` as JSON, from a list in either form. The rows keep their ids. */
-export function namedPut(put: string, { tables }: Scope): string {
-  if (!POSITIONAL.test(put)) return put;
+/** Returns a `RowList` as JSON. The rows keep their ids. */
+function namedPut(put: string, { tables }: Scope): string {
   const namers = tables.map(({ layout, columns }) => valueNamer(layout, columns));
   const rows = (JSON.parse(put) as PositionalRow[]).map(([id, at, ...values]): RowTexts => {
     const { table, keys } = tables[at] as ScopeTable;

@@ -1,6 +1,6 @@
 /**
  * Reads and deletes the rows that release 0.3.0 stores: each scope has one of 16 logs, its slot, and the log `slots` lists
- * their owners. Only pages of that release write to a log, so they keep working beside newer pages (rule A42).
+ * their owners. A scope's log is deleted once a group has stored its rows anew (rule A42).
  */
 
 import {
@@ -18,12 +18,8 @@ type Slots = readonly (readonly [owner: string, slot: number])[];
 
 type Entry = { readonly open: string } | { readonly drop: string } | { readonly slots: Slots };
 
-/** Release 0.3.0 drops an unknown scope by its name as compact JSON. So the blank keeps this owner listed. */
+/** Releases 0.4.0 to 0.8.0 have listed the text store under this owner, with the scope whose entries are still in its slot. */
 const LATER_RELEASES = '[ "later releases"';
-
-/** Returns the owner of the text store's slot. It names the scope whose entries are still in that slot, if there is one. */
-const laterOwner = (scope?: string): string =>
-  `${LATER_RELEASES}${scope === undefined ? '' : `, ${JSON.stringify(scope)}`} ]`;
 
 const scopeOf = (owner: string): string | undefined =>
   owner.startsWith(LATER_RELEASES) ? (JSON.parse(owner) as string[])[1] : owner;
@@ -42,19 +38,9 @@ export class RowSlots {
     return [...new Set((await this.#slots()).flatMap(([owner]) => scopeOf(owner) ?? []))];
   }
 
-  /** Lists the text store as the latest owner of its slot. Release 0.3.0 could not read a scope from among the texts. */
-  async reserveTextsSlot(): Promise<void> {
-    const slots = await this.#slots();
-    if (slots.at(-1)?.[0].startsWith(LATER_RELEASES) === true) return;
-    const [owner = laterOwner()] = slots.find(([, slot]) => slot === TEXTS_SLOT) ?? [];
-    const others = slots.filter(([, slot]) => slot !== TEXTS_SLOT);
-    const listed = [...others, [laterOwner(scopeOf(owner)), TEXTS_SLOT]];
-    await this.#use('slots', (log) => log.exchange(0, [JSON.stringify({ slots: listed })]));
-  }
-
   async texts(name: string): Promise<string[]> {
     const slots = await this.#slots();
-    const slot = slotOf(slots, name) ?? slotOf(slots, laterOwner(name));
+    const slot = slots.find(([owner]) => scopeOf(owner) === name)?.[1];
     if (slot === undefined) return [];
     if (slot !== TEXTS_SLOT)
       return (await this.#use(slot, (log) => log.exchange(0, []))).map(({ text }) => text);
@@ -70,11 +56,6 @@ export class RowSlots {
     // The rows go first, so that none stay without an entry that lists them.
     for (const [, slot] of dropped) await this.#clear(slot);
     const changes: Entry[] = dropped.map(([drop]) => ({ drop }));
-    // The text store's slot must never look free, not even after a crash.
-    if (dropped.some(([, slot]) => slot === TEXTS_SLOT))
-      changes.push({
-        slots: [...slots.filter((each) => !dropped.includes(each)), [laterOwner(), TEXTS_SLOT]],
-      });
     await this.#use('slots', async (log) => {
       const entries = await log.exchange(
         0,
