@@ -208,6 +208,10 @@ export const LIMITS = {
   connectionWatches: 4096,
   /** Watches of a front end. Beyond: OVERLOADED. */
   frontendWatches: 100_000,
+  /** Time for which front ends believe the result of a lookup (rule A50). Beyond: the lookup runs again, and must find the same. */
+  foundMs: 24 * 3_600_000,
+  /** Results of lookups that a front end remembers, for updates without a proof. Beyond: the lookup runs again. */
+  foundResults: 10_000,
   /** Open lookups of a connection, and of a front end. Each takes seconds. Beyond: OVERLOADED, definite. */
   connectionLookups: 8,
   lookups: 64,

@@ -33,10 +33,11 @@ export function onLinkUp(
 ): void {
   const { state } = turn;
   if (counterpart.role === 'frontend') {
-    const { name, address } = counterpart;
+    const { name, address, protocol } = counterpart;
     state.frontends.set(link, {
       name,
       address,
+      protocol,
       ...(counterpart.isAtBranch === true && { isAtBranch: true }),
     });
     state.telling.frontendChanges++;

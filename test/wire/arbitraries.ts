@@ -546,6 +546,7 @@ export const MESSAGES: { readonly [Kind in MessageKind]: fc.Arbitrary<MessageOf<
     cut: fc.option(aTimestamp),
     frontends: addresses,
     standsIn: fc.constantFrom('idle', 'needed'),
+    frontendProtocol: positive,
   }),
   frozen: of('frozen', { epoch: positive, replicaTimestamp: aTimestamp }),
   'claim-granted': of('claim-granted', { boot }),

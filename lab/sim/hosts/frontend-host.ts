@@ -1,5 +1,6 @@
 /** A front end's machine. It keeps nothing that outlives the process. */
 
+import { keyOf } from '../../../src/platform/access/shared-keys.js';
 import { frontendName, type Name } from '../../../src/base/ids.js';
 import type { WrapTransport } from '../../../src/server/process/both-servers.js';
 import type { Scheduler } from '../../../src/platform/ports/scheduler.js';
@@ -8,6 +9,8 @@ import { FrontendDriver } from '../../../src/server/frontend/driver.js';
 import type { FrontendInit } from '../../../src/server/frontend/parts.js';
 import { Host, type Surroundings } from './host.js';
 import { SimulatedWatchdog } from './simulated-watchdog.js';
+
+const SHARED_KEYS = [keyOf('simulated')];
 
 export class FrontendHost extends Host {
   readonly address: string;
@@ -81,6 +84,8 @@ export function newFrontend(
   return new FrontendDriver(
     {
       ...{ transport, service, outside },
+      // Like a branch with a credential, every third front end lacks the shared key.
+      lookupKeys: () => (/[0369]$/.test(name) ? [] : SHARED_KEYS),
       scheduler: withTurnsOf(surroundings.frontendTurnMs, scheduler),
       random: random.child(name),
       keepConnected: surroundings.keepConnected(name, transport, scheduler),

@@ -25,6 +25,7 @@ export function tellConfiguration({ state, effects }: MembersTurn, link: LinkId)
       configuration,
       cut: isActivated ? membership.normalise(cut).timestamp : null,
       frontends: frontendsOf(state),
+      frontendProtocol: Math.min(...Array.from(state.frontends.values(), (each) => each.protocol)),
       ...(standsIn !== null && { standsIn: standsIn.isNeeded ? 'needed' : 'idle' }),
     },
   });
@@ -34,7 +35,8 @@ export function tellConfiguration({ state, effects }: MembersTurn, link: LinkId)
 const frontendsOf = ({ frontends }: MembersState) =>
   [...new Map([...frontends.values()].map((each) => [each.name, each])).values()]
     .filter(({ isAtBranch }) => isAtBranch !== true)
-    .slice(0, LIMITS.frontendsTold);
+    .slice(0, LIMITS.frontendsTold)
+    .map(({ name, address }) => ({ name, address }));
 
 /** Notifies all front ends if anything has changed since the last announcement. */
 export function tellWhenChanged(turn: MembersTurn): void {

@@ -26,11 +26,15 @@ import type { ProblemLog } from '../../platform/runtime/problem-log.js';
 import { isMarked, withMark, withoutMark } from '../../wire/random-mark.js';
 import { refusalOf } from './admission.js';
 import type { Callers } from './callers.js';
+import type { FoundValues } from './found-values.js';
 import type { FrontendRollout } from './rollout.js';
 
 export interface FrontendLookupsInit {
   readonly service: Pick<Service, 'lookUp'>;
   readonly outside: Outside;
+  readonly found: Pick<FoundValues, 'add' | 'withProof'>;
+  /** Whether this client, and each front end that it may turn to, knows the proof of a lookup. */
+  readonly takesProof: (client: LinkId) => boolean;
   readonly scheduler: Scheduler;
   readonly problems: Pick<ProblemLog, 'tellFault'>;
   readonly callers: Pick<Callers, 'add'>;
@@ -59,17 +63,22 @@ export class FrontendLookups {
     this.#init = init;
   }
 
-  /** Starts a lookup. The answer goes to `send`. */
-  ask(client: LinkId, request: WithCaller<ClientLookup>): void {
-    const { scheduler, send } = this.#init;
-    const { requestId, operation, timeoutMs } = request;
+  /** Starts a lookup. By default the answer goes to the client. */
+  ask(
+    client: LinkId,
+    request: WithCaller<ClientLookup>,
+    send = (message: LookedUp | Failed): void => this.#init.send(client, message),
+  ): void {
+    const { scheduler, found, takesProof } = this.#init;
+    const { requestId, operation, user, timeoutMs } = request;
     if (!this.#hasRoomFor(client)) {
       const message = 'too many lookups are under way at this front end; try again in 1 s';
-      return send(client, refusalOf(requestId, new HearsayError('OVERLOADED', message)));
+      return send(refusalOf(requestId, new HearsayError('OVERLOADED', message)));
     }
     const answer = (message: LookedUp | Failed): void => {
-      if (!lookup.isAnswered) send(client, message);
+      if (lookup.isAnswered) return;
       lookup.isAnswered = true;
+      send(message);
     };
     const timer = scheduler.after(timeoutMs, () => {
       const message = `the lookup for ${operation} did not finish within ${timeoutMs} ms`;
@@ -85,7 +94,10 @@ export class FrontendLookups {
     void result.then((message) => {
       timer.cancel();
       this.#underWay.delete(lookup);
-      answer(message);
+      if (message.kind === 'failed') return answer(message);
+      const call = { operation, args: message.args, user };
+      found.add(call);
+      answer(takesProof(client) ? { ...message, args: found.withProof(call) } : message);
     });
   }
 

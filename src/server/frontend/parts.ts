@@ -5,6 +5,7 @@ import type { Name } from '../../base/ids.js';
 import type { Random } from '../../base/random.js';
 import type { FrontendEffect, FrontendEvent } from '../../frontend/events.js';
 import type { FrontendState } from '../../frontend/state.js';
+import type { SharedKey } from '../../platform/access/shared-keys.js';
 import type { Discovery } from '../../platform/ports/discovery.js';
 import type { ControlProcess } from '../../platform/ports/disturbance.js';
 import type { EventSink } from '../../platform/ports/event-sink.js';
@@ -25,6 +26,7 @@ import type { ProblemLog } from '../../platform/runtime/problem-log.js';
 import type { RecentFaults } from '../../platform/runtime/recent-faults.js';
 import type { Outside } from '../../engine/contract/contract.js';
 import type { Service } from '../../engine/service/define.js';
+import { PROOF_PROTOCOL } from '../../wire/lookup-proof.js';
 import type { MemberAddress } from '../../wire/messages.js';
 import type { Address, FrontendFlags } from '../flags.js';
 import type { OperationMeter } from './metrics.js';
@@ -37,6 +39,8 @@ import type { AccessWarnings } from './access-warnings.js';
 import { RequestClaims } from './claims.js';
 import { Crowd } from './crowd.js';
 import type { FrontendCluster } from './cluster/cluster.js';
+import { FoundValues } from './found-values.js';
+import { LookupGuard } from './lookup-guard.js';
 import { FrontendLookups, type FrontendLookupsInit } from './lookups.js';
 import { Differences } from './live/differences.js';
 import { LiveQueries } from './live/live-queries.js';
@@ -58,6 +62,8 @@ export interface FrontendComponents {
   readonly service: Service;
   /** The world outside the cluster, for the service's lookups. */
   readonly outside: Outside;
+  /** The keys with which front ends vouch for lookups to each other (rule A50). @default none */
+  readonly lookupKeys?: () => readonly SharedKey[];
   readonly sink: EventSink;
   /** The process's errors of service code, for the console. @default a list of the driver's own */
   readonly faults?: RecentFaults;
@@ -145,6 +151,17 @@ export function partsOf(components: FrontendComponents, init: FrontendInit, core
   const moves = new Moves(components.scheduler);
   const { zone = null, control = null } = init;
   const versionsOf = rollout.versionsOf.bind(rollout);
+  const found = new FoundValues(components.scheduler, components.lookupKeys ?? (() => []));
+  const takesProof = (client: LinkId): boolean =>
+    core.cluster.leastFrontendProtocol >= PROOF_PROTOCOL &&
+    (callers.get(client)?.kind !== 'socket' || links.protocolOf(client) >= PROOF_PROTOCOL);
+  const lookups = new FrontendLookups({
+    ...context,
+    service: limitedService,
+    send: answer,
+    found,
+    takesProof,
+  });
   return {
     ...context,
     moves,
@@ -156,7 +173,8 @@ export function partsOf(components: FrontendComponents, init: FrontendInit, core
     clients: new ClientAccess(init.clientRate),
     crowd: new Crowd(links),
     eventLog: new EventLog({ ...context, host: init.name }),
-    lookups: new FrontendLookups({ ...context, service: limitedService, send: answer }),
+    lookups,
+    lookupGuard: new LookupGuard({ ...context, found, lookups }),
     live: new LiveQueries({ ...context, differences, moves }),
     changes: new ChangeRelay(context),
     operators: new OperatorRequests({

@@ -24,6 +24,8 @@ import type { ClientAnswer, ClientRequest } from '../frontend/admission.js';
 import { dataEvent, errorAnswer, eventStream, jsonAnswer } from './answers.js';
 import { changeStream } from './changes.js';
 import type { HttpOptions } from './request.js';
+import { withoutProof } from '../../wire/lookup-proof.js';
+import { asksOutside, givenIn } from '../frontend/found-values.js';
 import { expectKnownCluster, keyOf } from './idempotency-key.js';
 import { type UpdateIdentity, UpdateNumbers, type UpdateNumbersInit } from './sessions.js';
 
@@ -221,8 +223,13 @@ export class Calls {
   async #complete(
     call: HttpCall,
   ): Promise<Failed | { readonly kind: 'looked-up'; readonly args: Arguments }> {
+    const { operation, args } = call;
     const lack = atTime(this.#init.frontend.stamps.clockMs, '', () => this.#lackOf(call));
-    if (lack === null) return { kind: 'looked-up', args: call.args };
+    // A lookup also runs if all that it finds is optional.
+    const awaitsValues =
+      asksOutside(operation) &&
+      Object.keys(givenIn(operation, args)).length === Object.keys(args).length;
+    if (lack === null && !awaitsValues) return { kind: 'looked-up', args };
     const found = await this.#ask(call, { kind: 'client-lookup', requestId, ...asked(call) });
     assert(found.kind === 'failed' || found.kind === 'looked-up', `${found.kind} for a lookup`);
     return found;
@@ -247,9 +254,10 @@ export class Calls {
   /** Says what the arguments lack, or returns null if they are complete. */
   #lackOf({
     operation: { name, onlyGenerates },
-    args,
+    args: sent,
     user,
   }: HttpCall): Omit<Reason, 'code'> | null {
+    const args = withoutProof(sent);
     const { service } = this.#init;
     try {
       service.parse('update', name, copyArguments(args), user);

@@ -17,6 +17,7 @@ import {
   publicKey,
   requestId,
   flagOrFalse,
+  since,
   text,
   timestamp,
   type ValueOf,
@@ -51,6 +52,8 @@ export const MEMBERSHIP_MESSAGES = {
     frontends,
     /** The sender is retired, and serves until its next identity can. `needed`: it has served during the cut (rule D12). */
     standsIn: optional(oneOf(['idle', 'needed'])),
+    /** The lowest protocol among the replica's front ends (rule A50). */
+    frontendProtocol: since(13, optional(whole())),
   }),
 
   /** The front ends to which a client can fail over. */
