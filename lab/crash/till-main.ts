@@ -45,7 +45,7 @@ async function obey(request: TillRequest): Promise<TillReading | null> {
   } else if (request.kind === 'erase') await store?.erase();
   else if (request.kind === 'close') await store?.close();
   else if (store !== null) {
-    const { pending, failed, lost = [], error } = store.status.get();
+    const { pending, failed, lost, error } = store.status.get();
     return {
       pending: pending.map(({ args }) => String((args as { id: unknown }).id)),
       problems: [...failed, ...lost, ...(error ? [error.message] : [])].map((each) =>

@@ -89,7 +89,7 @@ export class Person implements Movable {
     }
     const { client } = (this.#host = this.#hostOf(user, claims));
     try {
-      const { id = '', result } = await client.update(operation, args, { timeoutMs: TIMEOUT_MS });
+      const { id, result } = await client.update(operation, args, { timeoutMs: TIMEOUT_MS });
       counts.updates++;
       done.set(operation, [...this.done(operation), { args, user, id, result }]);
       notes.onOutcome(operation, true);

@@ -115,7 +115,7 @@ describe("a store whose updates have died with a branch's disk", function () {
         async (scene) => {
           const { store } = await scene.open({ site: 'br-1' });
           await scene.becomes('the report', () => store.status.get().error !== null);
-          expect(store.status.get().lost?.map(({ count }) => count)).to.deep.equal([3]);
+          expect(store.status.get().lost.map(({ count }) => count)).to.deep.equal([3]);
         },
       ],
       SITES,

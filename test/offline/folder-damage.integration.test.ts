@@ -27,7 +27,7 @@ const NOWHERE = 'ws://127.0.0.1:1';
 const itemsOf = (updates: readonly { args: object }[]): string[] =>
   updates.map(({ args }) => (args as { item: string }).item);
 
-const countLost = ({ lost = [] }: StoreStatus<Shop>): number =>
+const countLost = ({ lost }: StoreStatus<Shop>): number =>
   lost.reduce((sum, { count }) => sum + count, 0);
 
 describe('a store whose folder is damaged', () => {
@@ -100,7 +100,7 @@ describe('a store whose folder is damaged', () => {
     const status = await visit();
     expect(status.pending.map(({ id }) => id)).to.deep.equal([ids[0], ids[2]]);
     expect(status.lost).to.have.length(1);
-    expect(status.lost?.[0]).to.include({ id: ids[1], count: 1 });
+    expect(status.lost[0]).to.include({ id: ids[1], count: 1 });
     expect(status.failed.map(({ outcome }) => outcome)).to.deep.equal(['refused']);
     expect(String(status.error)).to.include('damaged disk');
     await visit(drain, true);

@@ -328,7 +328,7 @@ describe('a store whose cluster was restored', function () {
       async (scene, device) => {
         const { store } = await scene.open({ device });
         await store.outcome(await store.update('sell', TEA));
-        const { lost = [], error } = store.status.get();
+        const { lost, error } = store.status.get();
         expect(lost.map(({ id, count }) => [id.split(':')[1], count])).to.deep.equal([['301', 77]]);
         expect(error?.message).to.contain('lacks 77');
         await store.dismiss(lost[0]?.id as string);

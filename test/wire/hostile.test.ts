@@ -273,7 +273,7 @@ describe('hostile bytes', () => {
         { key: argument },
         'ann',
         1000,
-        ...Array(5).fill(null),
+        ...Array<null>(5).fill(null),
       ]);
     const typed = query('caf\uFFFD');
     expect(outcomeOf(typed)).to.have.nested.property('[0].args.key', 'caf\uFFFD');

@@ -32,7 +32,7 @@ export const updateFields = (args: unknown): unknown[] => [
   '42',
   10_000,
   ['rm-1'],
-  ...Array(7).fill(null),
+  ...Array<null>(7).fill(null),
 ];
 
 export const UPDATE = 30;

@@ -4,7 +4,7 @@ import { expect } from 'chai';
 import { TappedTransport } from '../../../lab/sim/hosts/tapped-transport.js';
 import { LIMITS } from '../../../src/base/limits.js';
 import { between, cut, expectRest, mend } from '../crowd.js';
-import { startWorld, World } from '../world.js';
+import { startWorld, type World } from '../world.js';
 
 let world: World;
 let acknowledged: number;
