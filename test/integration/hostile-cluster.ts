@@ -22,7 +22,9 @@ export class HostileCluster {
     const init = { replicas, frontends: 1, gossipLog: 'on' } as const;
     const processes = await (staysForming ? ProcessCluster.open(init) : ProcessCluster.start(init));
     if (staysForming) await processes.start(...processes.names('replica').slice(1), 'fe-1');
-    return new HostileCluster(processes, await processes.client([], { user: '1' }));
+    // No member of a new cluster is in sync before it has met all others.
+    const consistency = staysForming ? 'causal' : 'fresh';
+    return new HostileCluster(processes, await processes.client([], { user: '1', consistency }));
   }
 
   private constructor(processes: ProcessCluster, client: Client) {
@@ -111,7 +113,7 @@ class Witness {
   async #round(): Promise<void> {
     const value = this.#rounds + 1;
     await this.#client.update('set', { key: this.#key, value }, { timeoutMs: 30_000 });
-    const options = { consistency: 'fresh', timeoutMs: 30_000 } as const;
+    const options = { timeoutMs: 30_000 };
     const read = await this.#client.query('get', { key: this.#key }, options);
     expect(read.value).to.equal(value);
     this.#rounds += 1;

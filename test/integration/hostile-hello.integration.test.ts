@@ -142,11 +142,12 @@ describe('the handshake', () => {
     peer.close();
   });
 
-  it('replaces an impostor when the real member reconnects', async () => {
+  it('replaces an impostor when the real member connects', async () => {
     const { address } = cluster.part('rm-2');
     const from = cluster.part('rm-2').said.length;
     const impostor = await Peer.greet(address, impostorHello(replica, 'rm-1'));
-    // The real rm-1 is told that it was replaced, dials again, and replaces the impostor.
+    await impostor.first('hello');
+    cluster.part('rm-1').start();
     expect(await impostor.ended()).to.deep.equal({
       code: 'UNAVAILABLE',
       message: 'a newer connection of rm-1 replaces this one',
