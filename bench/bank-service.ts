@@ -13,7 +13,6 @@ export type Booking = z.output<typeof booking>;
 
 export const bank = defineService({
   name: 'bank',
-  edition: 3,
   tables: {
     accounts: balance,
     tellers: balance,

@@ -10,7 +10,6 @@ const orders = {
 
 export const shop = defineService({
   name: 'shop',
-  edition: 3,
   tables: {
     causal: orders,
     forced: { ...orders, ordering: 'forced' },

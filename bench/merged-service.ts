@@ -9,7 +9,6 @@ const entry = z.object({ key, value: z.string().max(1000) });
 export const merged = defineService({
   name: 'merged',
   version: 1,
-  edition: 3,
   tables: { entries: { key: { key: z.string() }, columns: { value: z.string() } } },
   queries: {
     get: {

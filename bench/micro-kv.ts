@@ -11,8 +11,7 @@ const GROUP = 64;
 const KEYS = 10_000;
 
 /** On a database in memory, which goes away with the process. */
-export const kvCases = async (): Promise<MicroCase[]> =>
-  casesOn(await openSqlDatabase({ edition: 3 }));
+export const kvCases = async (): Promise<MicroCase[]> => casesOn(await openSqlDatabase());
 
 /** On an empty database. */
 export function casesOn(database: StateDatabase): MicroCase[] {

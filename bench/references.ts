@@ -21,7 +21,6 @@ const child = {
 
 const service = defineService({
   name: 'projects',
-  edition: 3,
   tables: {
     tenants: { key: { tenant: PROJECT.tenant } },
     projects: {

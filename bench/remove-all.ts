@@ -31,7 +31,6 @@ const TABLE = z.enum(['plain', 'comments', 'counted']);
 const service = defineService({
   name: 'desk',
   version: 1,
-  edition: 3,
   tables: { plain, comments, counted: { ...comments, counters: ['likes'] } },
   queries: {},
   updates: {
@@ -81,7 +80,7 @@ const print = (line: string): unknown => process.stdout.write(`${line}\n`);
 
 /** Alternates between the tables, so that both see the same machine. */
 async function printPuts(): Promise<void> {
-  const db = await openSqlDatabase({ edition: 3 });
+  const db = await openSqlDatabase();
   service.createTables(db);
   const totalMs = { plain: 0, comments: 0 };
   for (let from = 0; from < PUTS; from += ROWS_AN_UPDATE) {
@@ -116,18 +115,18 @@ const CASES: Record<string, (db: StateDatabase) => number> = {
 
 const ENGINES: Record<string, (image: Uint8Array) => Promise<StateDatabase>> = {
   async memory(image) {
-    const db = await openSqlDatabase({ edition: 3 });
+    const db = await openSqlDatabase();
     db.load(image);
     return db;
   },
   async pages(image) {
-    const db = await openPagedDatabase(new MemoryStore(), undefined, undefined, { edition: 3 });
+    const db = await openPagedDatabase(new MemoryStore());
     await db.kept?.replace(image, new Uint8Array(1));
     return db;
   },
 };
 
-const full = await openSqlDatabase({ edition: 3 });
+const full = await openSqlDatabase();
 service.createTables(full);
 fill(full, 'counted', 1);
 const image = full.export();

@@ -16,7 +16,7 @@ const key = { id: z.string() };
 /** Version 2 adds a column and a table. */
 const till = (isLater: boolean): Service =>
   defineService({
-    ...{ name: 'till', edition: 3, version: isLater ? 2 : 1, migrations: isLater ? { 2: '' } : {} },
+    ...{ name: 'till', version: isLater ? 2 : 1, migrations: isLater ? { 2: '' } : {} },
     tables: {
       sales: { key, columns: { cents: z.int(), ...(isLater && { tax: z.int().default(0) }) } },
       ...(isLater && { cards: { key, columns: { points: z.int() } } }),
@@ -34,7 +34,7 @@ function cpuMsOf(work: () => unknown): number {
 
 /** Every sale has a value in the new column, and every tenth sale a row in the new table. */
 async function measure(rows: number): Promise<readonly [backMs: number, forwardMs: number]> {
-  const [earlier, later, db] = [till(false), till(true), await openSqlDatabase({ edition: 3 })];
+  const [earlier, later, db] = [till(false), till(true), await openSqlDatabase()];
   earlier.createTables(db);
   later.bringForward(db);
   db.exec(`

@@ -45,7 +45,7 @@ export async function measureSiteTraffic(init: SiteTrafficInit): Promise<SiteTra
       wrapTransport: (host, inner) => (host.startsWith('client-') ? inner : counting(inner, total)),
     },
     {
-      openDatabase: () => openSqlDatabase({ edition: kv.edition }),
+      openDatabase: () => openSqlDatabase(),
       settled: () => new Promise((resolve) => setImmediate(resolve)),
     },
   );

@@ -13,7 +13,6 @@ const GUEST = z.string().min(1).max(80).describe('1 to 80 characters');
 export const guests = defineService({
   name: 'guests',
   version: 1,
-  edition: 3,
   tables: { guests: { key: { guest: GUEST } } },
   queries: {
     list: {

@@ -25,7 +25,6 @@ interface Tickets {
 const tickets = defineService({
   name: 'tickets',
   version: 1,
-  edition: 3,
   tables: {
     applause: { key: { show: SHOW }, counters: ['hands'] },
     // Only forced updates write this table, so no other write can come between their read and their write.

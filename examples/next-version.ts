@@ -13,7 +13,6 @@ const PARTY = z.int().min(1).max(9).describe('a whole number from 1 to 9');
 
 export const guests = defineService({
   name: 'guests',
-  edition: 3,
   version: 2,
   migrations: { 2: '' },
   tables: { guests: { key: { guest: GUEST }, columns: { party: PARTY.default(1) } } },

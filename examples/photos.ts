@@ -24,7 +24,6 @@ const columns = { image: file({ maxBytes: 20e6, types: ['image/*'] }) };
 
 const service = defineService({
   name: 'photos',
-  edition: 3,
   tables: {
     photos: { key, columns },
     posts: { key, columns: { image: file({ maxBytes: 20e6, acceptsCopies: true }) } },

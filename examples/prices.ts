@@ -11,7 +11,6 @@ import { z } from 'zod';
 export const prices = defineService({
   name: 'prices',
   version: 1,
-  edition: 3,
   tables: { prices: { key: { shop: z.string(), item: z.string() }, columns: { cents: z.int() } } },
   claims: z.object({ shop: z.string(), roles: z.array(z.string()).default([]) }),
   authorize(_db, { kind, args, claims }) {

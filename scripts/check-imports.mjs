@@ -64,8 +64,6 @@ const MAY_IMPORT = {
   'engine/spare': engine('merged'),
   'engine/recorded': engine('contract calls sql merged guard spare'),
   'engine/releases': engine('environment contract sql merged guard spare recorded'),
-  'engine/compat/service': engine('merged releases'),
-  'engine/compat/earlier-replica': engine('merged recorded'),
   'engine/service': engine(
     'environment compat contract calls csv sql merged guard spare recorded releases',
   ),
@@ -74,7 +72,7 @@ const MAY_IMPORT = {
   services: 'base platform/ports engine zod postcode',
 
   'server/metrics': 'platform/ports',
-  'server/shared': `${SERVER_DRIVER} fflate`,
+  'server/shared': `${SERVER_DRIVER} type:replica/questions fflate`,
   'server/replica': `${SERVER_DRIVER} ${REPLICA_CORE}`,
   'server/frontend': `${SERVER_DRIVER} frontend`,
   'server/http': `${SERVER_DRIVER} type:server/frontend`,
@@ -96,14 +94,15 @@ const MAY_IMPORT = {
 const FENCES = {
   'engine/compat': {
     'earlier-shapes': 'engine/merged/scope',
-    'earlier-replica': 'engine/service/recording',
     'id-patterns': 'engine/contract/generated-values',
     'released-types': 'engine/service/service',
-    service: 'tools/cluster/in-process tools/kit/check-convergence tools/service-file/own-service',
   },
-  'engine/typed/compat': {
-    'released-writers': 'engine/typed/run',
-    'plugin-trials': 'engine/typed/run',
+  'tools/upgrade': {
+    advice: 'tools/archive/restore-point tools/commands/backups/restore',
+    command: 'tools/commands/index',
+    'old-archive': 'tools/archive/restore-point tools/commands/backups/archive',
+    'old-service': 'tools/archive/restore-point',
+    'old-state': 'tools/archive/restore-point tools/commands/backups/restore',
   },
   'device/compat': {
     'untimed-updates': 'device/prediction/update-runs device/prediction/page-judge',

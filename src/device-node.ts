@@ -6,7 +6,6 @@
 
 import { deviceOf } from './device/device-rows.js';
 import type { Service } from './engine/service/define.js';
-import { SCOPE_EDITION } from './engine/merged/scope.js';
 import type { SqlJs } from './engine/sqlite/sql-js.js';
 import { loadSqlJsModule } from './engine/sqlite/sql-js-module.js';
 import type { OnDevice } from './offline/api.js';
@@ -19,7 +18,7 @@ let sqlite: Promise<SqlJs> | undefined;
  * @throws HearsayError INVALID if the service declares no scope.
  */
 export const onDevice = (service: Service): OnDevice =>
-  deviceOf(service, () => (sqlite ??= loadSqlJsModule(SCOPE_EDITION)));
+  deviceOf(service, () => (sqlite ??= loadSqlJsModule()));
 
 /** Like `onDevice`, but a browser loads SQLite from `url`, which serves `hearsay/sqlite.wasm`. Node ignores `url`. */
 export const onDeviceWithWasm = (service: Service, _url: string | URL): OnDevice =>

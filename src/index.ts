@@ -17,7 +17,6 @@ export { connect } from './client/connect.js';
 export * from './client/exports.js';
 export type {
   Database,
-  Edition,
   SqlRow,
   SqlValue,
   StateDatabase,

@@ -11,7 +11,6 @@ export const cellsOf = (define: typeof defineService) =>
   define({
     name: 'cells',
     version: 1,
-    edition: 3,
     tables: { cells: { key: { ws, id: z.string() }, columns: { value } } },
     scopes: { workspace: { by: ['ws'], tables: ['cells'], queries: ['sum'], allow: () => true } },
     queries: {

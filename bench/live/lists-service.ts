@@ -9,7 +9,6 @@ const columns = { title: z.string(), edit: z.int() };
 export const lists = defineService({
   name: 'lists',
   version: 1,
-  edition: 3,
   tables: { items: { key, columns } },
   queries: {
     list: {

@@ -252,7 +252,6 @@ const shapeOf = (columns: readonly Column[]) =>
 
 export const tpcc = defineService({
   name: 'tpcc',
-  edition: 3,
   tables: Object.fromEntries(
     Object.entries(TABLES).map(([name, { key, columns, indexes }]) => [
       name,

@@ -69,7 +69,6 @@ const accountOf = (db, name) =>
 export const service = defineService({
   name: 'board',
   version: 1,
-  edition: 3,
   tables,
   // A member's device holds all tasks of a board, and runs these queries and the causal updates itself.
   scopes: {

@@ -16,7 +16,6 @@ const update = (about, args, apply) => ({
 export const service = defineService({
   name: 'stock',
   version: 1,
-  edition: 3,
   tables: {
     products: { key: { id }, columns: { price: z.int() }, counters: ['sold'] },
   },

@@ -12,7 +12,6 @@ const COUNT = z.int().min(1).max(100).default(1).describe('1 to 100');
 export const service = defineService({
   name: 'shopping-list',
   version: 1,
-  edition: 3,
   tables: {
     items: { key: { item: ITEM }, columns: { count: COUNT } },
   },

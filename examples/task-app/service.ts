@@ -69,7 +69,6 @@ function taskOf(db: Database, { list, id }: { list: string; id: string }) {
 export const service = defineService({
   name: 'task-app',
   version: 1,
-  edition: 3,
   tables,
   // A device gets all rows and columns of each scope that it may hold. Keep private rows in other tables.
   scopes: {

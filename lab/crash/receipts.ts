@@ -6,7 +6,7 @@ export const RECEIPTS_TEXT = `import { defineService, file } from 'hearsay';
 import { z } from 'zod';
 const [id, receipt] = [z.string(), file({ maxBytes: 1e6 })];
 export default defineService({
-  name: 'sales', version: 1, edition: 3,
+  name: 'sales', version: 1,
   tables: { sales: { key: { id }, columns: { receipt } } },
   scopes: { all: { by: [], tables: ['sales'], queries: [], allow: () => true } },
   queries: { sales: { about: 'Lists', args: z.object({}), run: (db) => db.all('SELECT id, 1 AS times FROM sales') } },

@@ -65,7 +65,7 @@ import { z } from 'zod';
 const args = z.object({ id: z.string(), padding: z.string() });
 const [sales, index] = ${version === 3 ? "['sales', '']" : "['sold', 'CREATE UNIQUE INDEX once ON orders (id, count)']"};
 export default defineService({
-  name: 'sales', version: ${version}, edition: 3,
+  name: 'sales', version: ${version},
   ${version === 3 ? '' : "migrations: { 4: 'ALTER TABLE sales RENAME TO sold; UPDATE orders SET count = count / 10; ' + index },"}
   tables: { [sales]: { key: { id: z.string() }, counters: ['times'] } },
   schema: { forced: 'CREATE TABLE orders (id TEXT PRIMARY KEY, count INTEGER) WITHOUT ROWID; ' + index },
@@ -90,7 +90,7 @@ const sale = (ordering) => ({
   },
 });
 export default defineService({
-  name: 'sales', version: ${version}, edition: 3,
+  name: 'sales', version: ${version},
   ${version === 2 ? "migrations: { 2: 'ALTER TABLE sales RENAME COLUMN note TO remark' }," : ''}
   tables: { sales: { key: { shop, id }, columns: { padding, ${version === 2 ? 'remark' : 'note'}: z.string().default('') }, counters: ['times'] } },
   scopes: { ofShop: { by: ['shop'], tables: ['sales'], queries: ['sales'], allow: () => true } },
@@ -113,7 +113,7 @@ const sale = (ordering) => ({
 });
 const times = isLater ? 'iif(tax = isLater AND bonus = isLater AND (id IN cards) = isLater, times, -1)' : 'times';
 export default defineService({
-  name: 'sales', version: ${version}, edition: 3, migrations: isLater ? { 7: '' } : {},
+  name: 'sales', version: ${version}, migrations: isLater ? { 7: '' } : {},
   tables: {
     sales: { key, columns: { isLater: flag, ...(isLater && { tax: flag }) }, counters: isLater ? ['times', 'bonus'] : ['times'] },
     ...(isLater && { cards: { key } }),

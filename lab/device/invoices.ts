@@ -24,7 +24,6 @@ export function invoicesOf({
   return defineService({
     name: 'invoices',
     version: 1,
-    edition: 3,
     tables: {
       shops: { ordering: 'forced', key: { shop }, columns: { owner: text } },
       invoices: {

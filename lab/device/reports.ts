@@ -11,7 +11,6 @@ export const reportsOf = (define: typeof defineService) =>
   define({
     name: 'reports',
     version: 1,
-    edition: 3,
     tables: {
       reports: { key, columns: { notes: text.max(10_000).default('') }, counters: ['views'] },
     },

@@ -31,7 +31,6 @@ export const trackerOf = (define: typeof defineService, hasLabel = false) =>
   define({
     name: 'tracker',
     version: hasLabel ? 2 : 1,
-    edition: 3,
     ...(hasLabel && {
       migrations: { 2: '' },
     }),

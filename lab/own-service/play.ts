@@ -121,7 +121,7 @@ class Run {
       },
       {
         openDatabase: async (machine) => {
-          const database = await openSqlDatabase({ edition: this.#service.edition });
+          const database = await openSqlDatabase();
           if (machine !== undefined) this.#witness.introduce(database, machine);
           return database;
         },
@@ -207,7 +207,7 @@ class Run {
   }
 
   async #initialState(): Promise<Uint8Array> {
-    const database = await openSqlDatabase({ edition: this.#service.edition });
+    const database = await openSqlDatabase();
     this.#witness.service.createTables(database);
     const { source } = this.#workload;
     if (source !== undefined) await this.#service.seed(database, source, () => {});

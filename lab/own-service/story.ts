@@ -55,7 +55,7 @@ export async function storyOf(init: StoryInit): Promise<string> {
   }
   const [one, other] =
     finding.kind === 'update' ? [finding.at, finding.at] : [finding.one, finding.other];
-  const database = await openSqlDatabase({ edition: service.edition });
+  const database = await openSqlDatabase();
   try {
     const trial = new Trial(service, { ...init.workload, database });
     const whole = caseOf(init.updates, one, other);

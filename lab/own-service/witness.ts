@@ -77,7 +77,7 @@ export class Witness {
     const { service } = init;
     this.service = {
       ...service,
-      ...(service.recording && { recording: this.#witnessed(service.recording) }),
+      recording: this.#witnessed(service.recording),
       createTables(db) {
         service.createTables(db);
         db.exec(TABLE);

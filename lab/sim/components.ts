@@ -22,14 +22,14 @@ import { recordedKv } from './workloads/recorded-kv.js';
 import type { WorldComponents } from './world.js';
 
 export const WORLD_COMPONENTS: WorldComponents = {
-  openDatabase: () => openSqlDatabase({ edition: 3 }),
+  openDatabase: () => openSqlDatabase(),
   settled: () => new Promise((resolve) => setImmediate(resolve)),
 };
 
 export async function makeComponents(): Promise<PlayComponents> {
   return {
     ...WORLD_COMPONENTS,
-    loadDeviceSqlite: () => loadSqlJsModule(3),
+    loadDeviceSqlite: () => loadSqlJsModule(),
     services: {
       kv: await simulated(withTransactions(recordedKv()), NO_SOURCE),
       movies: await simulated(withTickets(movies), movieSource),
@@ -55,7 +55,7 @@ const NO_SOURCE: Source = { label: 'nothing', rows: () => [] };
 
 async function simulated(plain: Service, source: Source, next = plain): Promise<SimulatedService> {
   const service = withMarks(plain, next);
-  const database = await openSqlDatabase({ edition: 3 });
+  const database = await openSqlDatabase();
   service.createTables(database);
   service.seed(database, source, () => {});
   const initialState = database.export();

@@ -94,11 +94,7 @@ export interface WorldInit {
 /** What a world cannot make itself: it does no I/O and loads no library. */
 export interface WorldComponents {
   /** For the state of a member on a machine, or of nobody. */
-  readonly openDatabase: (
-    machine?: Name,
-    member?: MemberId,
-    edition?: Service['edition'],
-  ) => Promise<StateDatabase>;
+  readonly openDatabase: (machine?: Name, member?: MemberId) => Promise<StateDatabase>;
   /** Resolves once all promises that can settle have settled, as between two events of a real loop. */
   readonly settled: () => Promise<void>;
 }
@@ -560,7 +556,7 @@ export class World {
       machine,
       name: name ?? machine,
       founds: init.members !== 'listed' && this.machines.size === 0,
-      openDatabase: (member, edition) => this.#components.openDatabase(machine, member, edition),
+      openDatabase: (member) => this.#components.openDatabase(machine, member),
       tuning: init.tuning ?? {},
       initialState: init.initialState ?? null,
       restored: init.restored,

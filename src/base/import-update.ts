@@ -2,7 +2,7 @@
 
 import type { OperationDescription } from './operation-description.js';
 
-/** A service of edition 3 with declared tables has this update, but lists it nowhere. */
+/** A service with declared tables has this update, but lists it nowhere. */
 export const IMPORT: OperationDescription = {
   name: '!import',
   kind: 'update',

@@ -1,4 +1,4 @@
-/** The numbers that the editions of SQL bind differently (docs/reference/upgrades.md). */
+/** The whole numbers that sql.js would bind as REAL. */
 
 /** Whether a number is whole and exact, but does not fit into 32 bits. */
 export const isLargeInteger = (value: unknown): value is number =>

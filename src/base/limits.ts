@@ -396,8 +396,8 @@ export const LIMITS = {
   probationCallers: 1000,
   /** Outcomes of slow updates, kept until a snapshot. Beyond: the oldest is dropped. */
   overrunUpdates: 1000,
-  /** Warnings about statements that edition 2 corrects, and as many about mistakes in statements. Beyond: omitted. */
-  editionWarnings: 256,
+  /** Warnings about mistakes in statements. Beyond: omitted. */
+  statementWarnings: 256,
   /** Retries on Windows to rename an open file. Beyond: the write fails. */
   renameRetryMs: 10_000,
 

@@ -3,7 +3,7 @@
  * are the only record of what happened, and all replicas must store the same words. So these texts never change.
  */
 
-import { ADOPT_EDITION, OWN_KEYS } from '../base/text/current-advice.js';
+import { OWN_KEYS } from '../base/text/current-advice.js';
 
 /** The error of an update that the members have given up, whichever limit it exceeded (rule A26). */
 export const OVERRAN =
@@ -32,14 +32,9 @@ const REMEDIES: readonly (readonly [RegExp, string])[] = [
 export const remedyFor = (error: string): string | undefined =>
   REMEDIES.find(([words]) => words.test(error))?.[1];
 
-/** Replaces the stored advice that would lead to an old edition, or to another error. */
+/** Replaces the stored advice that would lead to another error. */
 export const withCurrentAdvice = (error: string): string =>
-  error
-    .replace(
-      /(for a forced update, |only in queries and checks: )declare `edition: 2`/,
-      `$1${ADOPT_EDITION}`,
-    )
-    .replace(/(may differ between replicas: )declare it WITHOUT ROWID/, `$1${OWN_KEYS}`);
+  error.replace(/(may differ between replicas: )declare it WITHOUT ROWID/, `$1${OWN_KEYS}`);
 
 /** Adds a remedy to the stored words for a reader, and corrects them, because a service may have other limits. */
 export function asShown(error: string): string {

@@ -2,7 +2,6 @@
 
 import initSqlJs from 'sql.js';
 import { thrownText } from '../base/errors.js';
-import { SCOPE_EDITION } from '../engine/merged/scope.js';
 import { type SqlJs, startSqlJs } from '../engine/sqlite/sql-js.js';
 import { wasm } from '../engine/sqlite/webassembly.js';
 import { fromBase64 } from './storage/row-entries.js';
@@ -23,5 +22,5 @@ async function start(bytes: Uint8Array): Promise<SqlJs> {
     const remedy = "a Content-Security-Policy must allow 'wasm-unsafe-eval'";
     throw new Error(`SQLite cannot start (${remedy}): ${thrownText(cause)}`, { cause });
   });
-  return startSqlJs(initSqlJs, module, SCOPE_EDITION);
+  return startSqlJs(initSqlJs, module);
 }

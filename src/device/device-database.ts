@@ -2,7 +2,6 @@
 
 import { thrownText } from '../base/errors.js';
 import { RoundedIntegers } from '../engine/execution/rounded-integers.js';
-import { SCOPE_EDITION } from '../engine/merged/scope.js';
 import { SideReader } from '../engine/sqlite/ranges/side-reader.js';
 import type { BareConnection } from '../engine/sqlite/sql-connection.js';
 import { connectionTo, type SqlJs } from '../engine/sqlite/sql-js.js';
@@ -26,7 +25,7 @@ export class DeviceDatabase extends SqlRunner {
   #damage: string | null = null;
 
   constructor(sqlite: SqlJs, image: Uint8Array | null) {
-    super(SCOPE_EDITION);
+    super();
     this.#connection = connectionTo(sqlite, new sqlite.Database(image));
     this.exec(PRAGMAS);
   }

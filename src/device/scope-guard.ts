@@ -1,7 +1,6 @@
 /** The `db` of a local query. Beyond a replica's checks, it rejects each statement that could read a row outside its scopes (rules A43, A45). */
 
 import { thrownText } from '../base/errors.js';
-import { SCOPE_EDITION } from '../engine/merged/scope.js';
 import { rowsAsArrays } from '../engine/sql/rows-as-arrays.js';
 import { StatementGuard, STATEMENTS_MAX } from '../engine/guard/statement-guard.js';
 import { type Footprint, footprintOf } from '../engine/sqlite/ranges/footprint.js';
@@ -32,7 +31,7 @@ function analysesOf({ service, group: { schema } }: ScopedQuery): Analyses {
   const known = analyses.get(schema);
   if (known !== undefined && known.footprints.size < STATEMENTS_MAX) return known;
   const tables = new Map(Array.from(schema.tables.keys(), (table) => [table, 'causal'] as const));
-  const guard = new StatementGuard(service, tables, new Map(), SCOPE_EDITION);
+  const guard = new StatementGuard(service, tables, new Map());
   const fresh: Analyses = { guard, footprints: new Map() };
   analyses.set(schema, fresh);
   return fresh;

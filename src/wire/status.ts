@@ -125,8 +125,6 @@ export interface MemberStatus extends ProcessVersions {
   readonly mathWarnings?: readonly string[];
   /** The columns to which another member gives another key position, type or default (rule N18). */
   readonly tableConflicts?: readonly string[];
-  /** The release of hearsay whose engine runs the service, if that is not this process's release. */
-  readonly importedRelease?: string | null;
   /** The queries that run in this member's readers. */
   readonly longQueries?: readonly LongQueryStatus[];
 }
@@ -181,8 +179,6 @@ export interface ClusterStatus {
     readonly zone?: string | null;
     /** As for a member. Present only for the front end that answered, while its limits are off. */
     readonly limitsOff?: string;
-    /** As for a member. Present only for the front end that answered. */
-    readonly importedRelease?: string;
   })[];
 }
 

@@ -36,7 +36,6 @@ describe('values of any realm', () => {
         const service = defineService({
           name: 'realms',
           version: 1,
-          edition: 3,
           tables: { notes: { key: Object.assign(copy({}), { id: z.string() }), columns } },
           updates: {},
           seed: (db) => db.put('notes', copy({ id: 'a', body: DATA })),
@@ -52,7 +51,7 @@ describe('values of any realm', () => {
             },
           },
         });
-        const db = await openSqlDatabase({ edition: 3 });
+        const db = await openSqlDatabase();
         try {
           service.createTables(db);
           service.seed(db, { label: 'nothing', rows: () => [] }, () => {});

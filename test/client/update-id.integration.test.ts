@@ -7,7 +7,6 @@ import { runCommand } from '../tools/cli/run-command.js';
 const args = z.object({ n: z.int() });
 const service = defineService({
   name: 'books',
-  edition: 3,
   tables: { books: { key: { id: z.string() }, columns: args.shape } },
   queries: {
     ids: {

@@ -25,7 +25,7 @@ const SCOPE = TRACKER.scopes?.byName.get('workspace') as Scope;
 const GROUP = new LocalService(TRACKER).groupNamed('["workspace","w"]') as Group;
 
 async function newEngine(service = TRACKER): Promise<Engine> {
-  const database = await openSqlDatabase({ edition: 3 });
+  const database = await openSqlDatabase();
   service.createTables(database);
   return new Engine({ service, database });
 }
@@ -168,7 +168,7 @@ describe('the declaration of a scope', () => {
   const allow = (): boolean => true;
   const define = (scope: object, more: object = {}) =>
     defineService({
-      ...{ name: 'own', version: 1, edition: 3, queries: { list }, updates: {} },
+      ...{ name: 'own', version: 1, queries: { list }, updates: {} },
       tables: { tasks: { key }, counts: { key: { team: z.int() } }, tags: { key: { id: key.id } } },
       schema: { forced: 'CREATE TABLE members (team TEXT PRIMARY KEY) WITHOUT ROWID' },
       scopes: { team: { by: ['team'], tables: ['tasks'], queries: ['list'], allow, ...scope } },

@@ -45,7 +45,6 @@ export function counterOf(version: 1 | 2) {
   return defineService({
     name: 'counter',
     version,
-    edition: 3,
     migrations: version === 1 ? {} : { 2: 'ALTER TABLE orders RENAME TO bills' },
     tables: {
       [orders]: orderTable,

@@ -29,7 +29,7 @@ const MOVING: typeof KEYS = {
 
 const serviceOf = (setting: string, logs: 'writes' | 'call' = 'writes'): Service =>
   defineService({
-    ...{ name: 'notes', edition: 3 },
+    ...{ name: 'notes' },
     tables: { notes: { key, columns: { note: text.default('') } } },
     scopes: { workspace: { by: ['ws'], tables: ['notes'], queries: ['all'], allow: () => true } },
     queries: {
@@ -356,7 +356,7 @@ describe('a logged call on a device', function () {
     }, service));
 });
 
-describe('the queue of a page of edition 2', function () {
+describe('the queue of a page that has guessed its keys', function () {
   this.timeout(60_000);
   beforeEach(() => void (isClosed = false));
 

@@ -10,7 +10,6 @@ const ISSUE = WS.extend({ id: text });
 export const OFFICE = defineService({
   name: 'office',
   version: 1,
-  edition: 3,
   tables: {
     issues: {
       key: { ws: text, id: text },

@@ -18,7 +18,7 @@ import type { UpdateBody } from '../../src/log/record.js';
 const [ws, n] = [z.int(), z.int()];
 
 const CELLS = defineService({
-  ...{ name: 'cells', version: 1, edition: 3, queries: {} },
+  ...{ name: 'cells', version: 1, queries: {} },
   tables: { cells: { key: { ws, n }, columns: { value: z.int() } } },
   scopes: { workspace: { by: ['ws'], tables: ['cells'], queries: [], allow: () => true } },
   updates: {
@@ -44,7 +44,7 @@ class Replica {
 
   /** `sizes` has the number of rows of each workspace. */
   static async with(sizes: readonly number[], newSpool?: () => Spool): Promise<Replica> {
-    const database = await openSqlDatabase({ edition: 3 });
+    const database = await openSqlDatabase();
     CELLS.createTables(database);
     for (const [at, size] of sizes.entries())
       database.run(

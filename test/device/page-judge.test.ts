@@ -13,7 +13,7 @@ const key = { ws: text, id: text };
 /** Version 2 has one more argument. */
 const reportsOf = (version: number, hasUrgent = version > 1): Service =>
   defineService({
-    ...{ name: 'reports', edition: 3, version, migrations: version > 1 ? { 2: '' } : {} },
+    ...{ name: 'reports', version, migrations: version > 1 ? { 2: '' } : {} },
     tables: {
       reports: { key, columns: { notes: text.max(20).default('') } },
     },

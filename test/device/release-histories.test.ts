@@ -139,7 +139,7 @@ function serviceOf(releases: readonly Release[], isClosed: () => boolean): Servi
     ]),
   ];
   return defineService({
-    ...{ name: 'history', edition: 3, version: releases.length },
+    ...{ name: 'history', version: releases.length },
     migrations: Object.fromEntries(
       releases.slice(1).map(({ migration }, at) => [at + 2, migration]),
     ),

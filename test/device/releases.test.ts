@@ -27,7 +27,7 @@ interface Release {
 /** Without a release, returns version 1. */
 const todoOf = (release?: Release): Service =>
   defineService({
-    ...{ name: 'todo', edition: 3, version: release?.isThird ? 3 : release ? 2 : 1 },
+    ...{ name: 'todo', version: release?.isThird ? 3 : release ? 2 : 1 },
     migrations: release ? { 2: release.migration ?? '', ...(release.isThird && { 3: '' }) } : {},
     tables: { tasks: TASKS, tags: { key }, unlisted: { key }, ...release?.tables },
     scopes: {
@@ -242,7 +242,6 @@ describe('the rows on a device, after a release', function () {
     return defineService({
       ...{
         name: 'tally',
-        edition: 3,
         version,
         migrations: version > 1 ? { 2: renames.join(';') } : {},
       },

@@ -18,7 +18,7 @@ const trackerWith = (allow: ScopeDefinition['allow'], more: object = {}): Servic
   defineService({ ...UNGUARDED, scopes: { workspace: { ...workspace, allow } }, ...more });
 
 async function engineOf(service: Service): Promise<Engine> {
-  const database = await openSqlDatabase({ edition: 3 });
+  const database = await openSqlDatabase();
   service.createTables(database);
   return new Engine({ service, database });
 }
@@ -96,7 +96,7 @@ describe('the right to a scope', function () {
   });
 
   it('gives `allow`, the rule and `needs` the types of the key columns and the claims', () => {
-    const common = { name: 'teams', version: 1, edition: 3, queries: {}, updates: {} } as const;
+    const common = { name: 'teams', version: 1, queries: {}, updates: {} } as const;
     const tables = { tasks: { key: { team: z.string(), year: z.int(), id: z.string() } } };
     const query = { about: '', args: z.object({ team: z.string(), year: z.int() }), run: () => 0 };
     const byTeam = defineService({

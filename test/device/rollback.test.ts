@@ -16,7 +16,7 @@ function tillOf(version: 1 | 2 | 3): Service {
   const nested = { lines: z.array(line), means };
   const sell = { ordering: 'causal', args: z.object({ ws: text, ...added }) } as const;
   return defineService({
-    ...{ name: 'till', version, edition: 3 },
+    ...{ name: 'till', version },
     migrations: { ...(version > 1 && { 2: '' }), ...(version > 2 && { 3: '' }) },
     tables: { sales: { key: { ws: text, id: text } } },
     scopes: { ofWs: { by: ['ws'], tables: ['sales'], queries: ['count'], allow: () => true } },
@@ -79,7 +79,7 @@ describe('the defaults of a pending update', function () {
   it('stay if a later version renames them, so that a generated key stays as the page has shown it', () => {
     const namedAs = (name: string, renamedArgs = {}): Service =>
       defineService({
-        ...{ name: 'till', edition: 3 },
+        ...{ name: 'till' },
         tables: { sales: { key: { ws: text, id: text } } },
         scopes: { ofWs: { by: ['ws'], tables: ['sales'], queries: ['count'], allow: () => true } },
         queries: {

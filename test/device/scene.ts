@@ -20,7 +20,7 @@ import { between, cut, mend } from '../world/crowd.js';
 
 export const TRACKER = trackerOf(defineService);
 
-export const sqlite = await loadSqlJsModule(3);
+export const sqlite = await loadSqlJsModule();
 
 interface TabInit {
   readonly logs?: MemoryLogs;

@@ -20,7 +20,7 @@ import {
   startCluster,
 } from '../../src/index.js';
 import { openStore } from '../../src/offline-node.js';
-import { BUILDS, callsOf, openBuild } from '../engine/editions.js';
+import { BUILDS, callsOf, openBuild } from '../engine/sql-bench.js';
 import { ARGUMENTS, executablePath } from '../tools/page/browser.js';
 import { type Call, CASE_CALLS, corpusOf, errorText, localOutcomes } from './sql-corpus.js';
 
@@ -43,7 +43,7 @@ const newService = () => corpusOf({ defineService, refuse, rowsAsArrays });
 async function functionCalls(): Promise<Call[]> {
   const calls = new Map<string, Call>();
   for (const build of BUILDS) {
-    const db = await openBuild(build, 2);
+    const db = await openBuild(build);
     for (const call of callsOf(db)) calls.set(`${call.name} ${call.count}`, ['call', call]);
     db.close();
   }
@@ -125,7 +125,7 @@ describe('the SQL corpus', () => {
   });
 
   it("finds SQLite's own functions after a device has stored an image", async () => {
-    const db = new DeviceDatabase(await loadSqlJsModule(3), null);
+    const db = new DeviceDatabase(await loadSqlJsModule(), null);
     db.export();
     expect(db.get("SELECT 'ba' || log(100) AS text")).to.deep.equal({ text: 'ba2.0' });
     db.close();

@@ -121,7 +121,6 @@ export const corpusOf = (used: Package): hearsay.Service =>
   used.defineService({
     name: 'corpus',
     version: 1,
-    edition: 3,
     tables: {
       items: {
         key: { shop: z.string(), id: z.int() },

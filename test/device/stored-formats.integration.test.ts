@@ -21,7 +21,7 @@ const key = { team: text, id: text };
 
 /** The version after the one that has stored the rows. It adds `tag` and an index. */
 const WIKI = defineService({
-  ...{ name: 'wiki', version: 2, edition: 3, migrations: { 2: '' } },
+  ...{ name: 'wiki', version: 2, migrations: { 2: '' } },
   tables: {
     pages: {
       key,

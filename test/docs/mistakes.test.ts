@@ -21,7 +21,6 @@ const lookingUp = (look: Lookup<typeof OPERATION.args, typeof FOUND>['look']) =>
 const shop = defineService({
   name: 'shop',
   version: 1,
-  edition: 3,
   tables: { items: { key: { id: z.string() }, columns: { n: z.int() } } },
   schema: { forced: 'CREATE TABLE cards (id TEXT PRIMARY KEY) WITHOUT ROWID' },
   queries: {
@@ -78,7 +77,6 @@ const serviceWith = (parts: object) =>
   defineService({
     name: 'shop',
     version: 1,
-    edition: 3,
     schema: { forced: 'CREATE TABLE cards (id TEXT PRIMARY KEY) WITHOUT ROWID' },
     queries: {},
     updates: {},

@@ -17,7 +17,6 @@ describe(PAGE, () => {
     const service = defineService({
       name: 'shop',
       version: 1,
-      edition: 3,
       schema: {
         forced: `CREATE TABLE jobs (rank INTEGER PRIMARY KEY, id, worker, due) WITHOUT ROWID;
           CREATE TABLE products (id INTEGER PRIMARY KEY, barcode TEXT) WITHOUT ROWID`,

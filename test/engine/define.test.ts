@@ -87,7 +87,7 @@ describe('defineService', () => {
   it('takes a schema with comments, quotes and indexes', async () => {
     const causal = `
       -- a comment; with a semicolon
-      CREATE TABLE IF NOT EXISTS facts (name TEXT DEFAULT 'a;b' /* ; */, CHECK (name <> ';'));
+      CREATE TABLE IF NOT EXISTS facts (name TEXT DEFAULT 'a;b' /* ; */, CHECK (name <> ';'), PRIMARY KEY (name)) WITHOUT ROWID;
       CREATE UNIQUE INDEX facts_by_name ON facts (name);`;
     const opened = await openService(defineService({ ...sound, schema: { causal } }));
     expect(opened.query('ping')).to.equal('pong');
@@ -100,16 +100,18 @@ describe('defineService', () => {
     for (const change of [
       { name: 'other' },
       { version: 2 },
-      { schema: { causal: 'CREATE TABLE facts (name)' } },
+      { schema: { causal: 'CREATE TABLE facts (name PRIMARY KEY) WITHOUT ROWID' } },
       { schema: { forced: sound.schema.causal } },
-      { schema: { ...sound.schema, forced: 'CREATE TABLE orders (name)' } },
+      {
+        schema: { ...sound.schema, forced: 'CREATE TABLE orders (name PRIMARY KEY) WITHOUT ROWID' },
+      },
     ]) {
       expect(defineService({ ...sound, ...change }).schemaHash).not.to.equal(schemaHash);
     }
   });
 
   it('has one schema hash however the schema is written down', () => {
-    const forced = 'CREATE TABLE orders (name)';
+    const forced = 'CREATE TABLE orders (name PRIMARY KEY) WITHOUT ROWID';
     const { causal } = sound.schema;
     expect(defineService({ ...sound, schema: { forced, causal } }).schemaHash).to.equal(
       defineService({ ...sound, schema: { causal, forced } }).schemaHash,

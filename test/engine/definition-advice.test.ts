@@ -7,7 +7,7 @@ import { asShown } from '../../src/compat/stored-errors.js';
 import { defineService, type Service } from '../../src/engine/service/define.js';
 import { fieldsOf } from '../../src/engine/contract/field-names.js';
 import { services } from '../../src/services/registry.js';
-import { openBuild } from './editions.js';
+import { openBuild } from './sql-bench.js';
 
 const [id, args] = [z.string(), z.object({})];
 const books = { key: { id }, columns: { title: id.default('') } };
@@ -18,7 +18,6 @@ const allow = (): boolean => true;
 const library = (fields: object): Service =>
   defineService({
     name: 'library',
-    edition: 3,
     tables: { books },
     queries: { list },
     updates: { add },
@@ -30,16 +29,13 @@ async function complaintsOf(fields: object, earlier = fields): Promise<string> {
   const databases = [];
   try {
     const [old, service] = [library(earlier), library(fields)];
-    const [stored, db] = [
-      await openBuild('memory', old.edition),
-      await openBuild('memory', service.edition),
-    ];
+    const [stored, db] = [await openBuild('memory'), await openBuild('memory')];
     databases.push(stored, db);
     old.createTables(stored);
     db.load(stored.export());
     service.bringForward(db);
     const context = { user: 'ann', id: 's:1', stamp: '1' };
-    if (service.recording?.covers('add')) service.recording.record('add', {}, context);
+    if (service.recording.covers('add')) service.recording.record('add', {}, context);
     else if (service.orderingOf('add') === 'forced') service.applyForced(db, 'add', {}, context);
     else service.apply(db, 'add', {}, context);
     return service.warnings.join('\n');
@@ -97,10 +93,8 @@ describe('an unknown field of a definition', () => {
     expect(library({ queries }).warnings).to.deep.equal([]);
   });
 
-  it('is in no built-in service, and only a missing edition warns a founder', () => {
-    for (const { warnings, foundingWarning } of services.values())
-      expect([warnings, foundingWarning]).to.deep.equal([[], undefined]);
-    expect(library({ edition: undefined }).foundingWarning).to.include('`edition: 3`');
+  it('is in no built-in service', () => {
+    for (const { warnings } of services.values()) expect(warnings).to.deep.equal([]);
   });
 });
 
@@ -118,7 +112,8 @@ describe('the advice about a definition', () => {
   const unique = { tables: { books: { ...books, ordering: 'forced', unique: [['title']] } } };
 
   const cases: [mistake: object, advice: string, followed: object, earlier?: object][] = [
-    [{ edition: undefined, scopes }, 'needs `edition: 3`', { scopes }],
+    [{ edition: 2 }, 'first run "hearsay upgrade" with this file; then remove that line', {}],
+    [{ edition: 1 }, 'declares `edition: 1`', { edition: 3 }],
     [{ tables: undefined }, 'declare `tables`', {}],
     [{ tables: undefined, schema: asSql }, 'declare each table in `tables`', {}],
     [
@@ -127,8 +122,8 @@ describe('the advice about a definition', () => {
       { scopes },
     ],
     [
-      { edition: undefined, schema: { causal: loans() }, ...running(dated) },
-      "`edition: 3`, and `logs: 'call'`",
+      { schema: { causal: loans() }, ...running(dated) },
+      "`logs: 'call'`",
       { schema: { causal: loans() }, ...running(dated, { logs: 'call' }) },
     ],
     [
@@ -146,7 +141,6 @@ describe('the advice about a definition', () => {
       '`check`, and set `foreignKeys: false`',
       { schema: chained, foreignKeys: false },
     ],
-    [{}, "`version: 2` and `migrations: { 2: '' }`", second, { edition: undefined }],
     [
       { version: 2, tables: { books: { ...books, counters: ['likes'] } } },
       'keep likes in a new table',

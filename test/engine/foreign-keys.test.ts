@@ -114,7 +114,7 @@ describe('foreign keys', () => {
         const third = notes({
           foreignKeys: true,
           version: 3,
-          migrations: { 3: 'DELETE FROM notes' },
+          migrations: { ...migrations, 3: 'DELETE FROM notes' },
         });
         expect(() => third.bringForward(db)).to.throw('without its parent');
       });

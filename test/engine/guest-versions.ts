@@ -24,7 +24,6 @@ const taken = defineQuery({
 export const guestsOne = defineService({
   name: 'guests',
   version: 1,
-  edition: 1,
   schema: {
     causal:
       'CREATE TABLE notes (guest TEXT PRIMARY KEY, text TEXT NOT NULL, stamp TEXT NOT NULL) WITHOUT ROWID',
@@ -40,6 +39,7 @@ export const guestsOne = defineService({
       about: 'Note what a guest said',
       anonymous: true,
       ordering: 'causal',
+      logs: 'call',
       args: z.object({ guest: GUEST, text: z.string() }),
       apply: (db, { guest, text }, { stamp }) => void db.run(WRITE, [guest, text, stamp]),
     },
@@ -64,7 +64,7 @@ const MIGRATION = `
   ALTER TABLE kept ADD COLUMN seats INTEGER NOT NULL DEFAULT 2;`;
 
 /** Notes have their length beside them, and tables a number of seats. */
-export const versionTwo = (migration: string, seats: z.ZodType<number | undefined>) =>
+export const versionTwo = (migration: string, seats: z.ZodType<number | undefined>, ofNote = {}) =>
   defineService({
     name: 'guests',
     version: 2,
@@ -95,7 +95,8 @@ export const versionTwo = (migration: string, seats: z.ZodType<number | undefine
         about: 'Note what a guest said',
         anonymous: true,
         ordering: 'causal',
-        args: z.object({ guest: GUEST, text: z.string() }),
+        logs: 'call',
+        args: z.object({ guest: GUEST, text: z.string(), ...ofNote }),
         apply(db, { guest, text }, { stamp }) {
           db.run(WRITE, [guest, text, stamp]);
           db.run('UPDATE notes SET length = length(text) WHERE guest = ?', [guest]);

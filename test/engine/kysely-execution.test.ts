@@ -1,6 +1,5 @@
 /** Compares typed statements with Kysely's own execution on SQLite, and with the values that were written. */
 
-import { runInThisContext } from 'node:vm';
 import { expect } from 'chai';
 import fc from 'fast-check';
 import {
@@ -19,11 +18,9 @@ import {
 import { jsonArrayFrom, jsonBuildObject, jsonObjectFrom } from 'kysely/helpers/sqlite';
 import { z } from 'zod';
 import { defineService } from '../../src/engine/service/define.js';
-import { countStoppedCall } from '../../src/engine/environment/stopped-calls.js';
 import { openSqlDatabase, type SqlDatabase } from '../../src/engine/sqlite/sql-database.js';
 import { keepsRows, withKysely } from '../../src/kysely.js';
 import type { Database, SqlValue } from '../../src/platform/ports/database.js';
-import { collectingConditions, type Condition } from '../../src/engine/sql/running-calls.js';
 
 const tree = z.object({
   open: z.boolean(),
@@ -196,7 +193,7 @@ describe('the rows of typed statements', () => {
   };
   const operation = { about: 'Runs a statement', args: z.object({}) };
   const service = defineService({
-    ...{ name: 'typed', version: 1, edition: 2, tables, schema },
+    ...{ name: 'typed', version: 1, tables, schema },
     seed(guarded) {
       for (const person of PEOPLE) guarded.put('people', person);
       guarded.run("INSERT INTO seats VALUES ('1', 'false', 15)");
@@ -233,7 +230,7 @@ describe('the rows of typed statements', () => {
   }
 
   before(async () => {
-    db = Object.assign(await openSqlDatabase({ edition: 2 }), {
+    db = Object.assign(await openSqlDatabase(), {
       onMistake: (warning: string) => warnings.push(warning),
     });
     service.createTables(db);
@@ -369,132 +366,24 @@ describe('the rows of typed statements', () => {
     }
   });
 
-  /** Runs a check as a replica does, and resolves with its rows or its error's message. */
-  async function decidedOn(statement: Compilable): Promise<unknown> {
-    const conditions: Condition[] = [];
-    try {
-      const rows = collectingConditions(
-        (each) => void conditions.push(each),
-        () => rowsOf(statement, 'check'),
-      );
-      for (const condition of conditions) await condition();
-      return rows;
-    } catch (error) {
-      return String(error);
-    }
-  }
-
-  it('fail a check if a plugin changes them, and still answer a query', async () => {
-    const pluginOf = (transformResult: KyselyPlugin['transformResult']): KyselyPlugin => ({
-      transformQuery: ({ node }) => node,
-      transformResult,
-    });
-    const log: unknown[] = [];
-    const without = (name: string, { rows }: { rows: object[] }) => ({
-      rows: rows.map((row) => ({ ...row, [name]: null })),
-    });
-    const nothing = { rows: [] };
-    // The build would add parentheses and semicolons.
-    const fromSource = (source: string) =>
-      pluginOf(runInThisContext(source) as KyselyPlugin['transformResult']);
-    const changing = [
-      fromSource('({ result }) => Promise.resolve(result.rows.pop()).then(() => result)'),
-      fromSource(
-        'async ({ result }) => { try { return { rows: [] } } catch (e) { return result } }',
-      ),
-      fromSource('async ({ result }) => { result.rows.length = 0; return { ...result }; }'),
-      fromSource('async ({ result, result: { rows: all } }) => { all.pop(); return result; }'),
-      fromSource('async a => { const { result } = a; await result.rows.pop(); return result; }'),
-      pluginOf(async ({ result }) => {
-        if (result.rows.length > 0) return nothing;
-        return result;
-      }),
-      fromSource('async a => { for (const r of a.result.rows) r.word = 1; return a.result; }'),
-      pluginOf(async ({ result }) => without('word', result)),
-      pluginOf(async (args) => {
-        return without('WORD'.toLowerCase(), { ...args.result });
-      }),
-      new ParseJSONResultsPlugin(),
-      pluginOf(async ({ result }) => ({ ...result, rows: [] })),
-      pluginOf(async ({ result }) => ({ rows: result.rows.map((row) => ({ ...row, word: 1 })) })),
-      pluginOf(async ({ result }) => ({ rows: result.rows.map((row) => row).slice(1) })),
-      pluginOf(async (args) => {
-        for (const row of args.result.rows) row['word'] = null;
-        return args.result;
-      }),
-      pluginOf(async (args) => {
-        Object.assign(args.result, { rows: [] });
-        return args.result;
-      }),
-      pluginOf(async (args) => {
-        log.push(args.result.rows.pop());
-        return args.result;
-      }),
-      pluginOf(({ result }) => Promise.resolve(result).then(() => ({ rows: [] }))),
-      pluginOf(async ({ result }) => {
-        await Promise.resolve();
-        for (const row of result.rows) row['word'] = null;
-        return result;
-      }),
-      pluginOf(async ({ result }) => ({ ...result, rows: await Promise.resolve([]) })),
-      pluginOf(async ({ result }) => {
-        if (result.rows.some(Boolean)) return { rows: [] };
-        return { ...result };
-      }),
-    ];
-    const logger = pluginOf(async (args) => {
-      log.push(args.queryId, args.result.rows.length, JSON.stringify(args.result.rows));
-      return args.result;
-    });
+  it('fail a check if a plugin would change them, and still answer a query', () => {
     const words = people.select('word');
-    for (const plugin of changing) {
-      expect(await decidedOn(words.withPlugin(plugin))).to.include(
-        'change the rows in the service',
-      );
-      expect(rowsOf(words.withPlugin(plugin))).to.deep.equal(rowsOf(words));
-      expect(await decidedOn(words.where('id', '=', '').withPlugin(plugin))).to.deep.equal([]);
-      expect(rowsOf(seats.select('n').withPlugin(plugin), 'apply')).to.deep.equal([{ n: 15 }]);
-    }
-    const measure = (rows: readonly object[]) => log.push(rows.flatMap(Object.keys).length);
-    const meter = pluginOf(async ({ result }) => {
-      const { rows } = result;
-      if (rows.length === 0) return result;
-      measure(rows);
-      return result;
+    const parsed = words.withPlugin(new ParseJSONResultsPlugin());
+    expect(() => rowsOf(parsed, 'check')).to.throw('change the rows in the service');
+    expect(rowsOf(parsed)).to.deep.equal(rowsOf(words));
+    expect(rowsOf(parsed.where('id', '=', ''), 'check')).to.deep.equal([]);
+  });
+
+  it('need a declaration that an unknown plugin keeps them', () => {
+    const words = people.select('word');
+    const logger = (): KyselyPlugin => ({
+      transformQuery: ({ node }) => node,
+      transformResult: async ({ result }) => result,
     });
-    const missing = { transformQuery: ({ node }) => node } as KyselyPlugin;
-    const copier = pluginOf(async ({ result }) => ({
-      ...result,
-      rows: result.rows.map((row) => ({ ...row })),
-    }));
-    const harmless = [
-      ...[logger, meter, missing, copier, new (class extends CamelCasePlugin {})()],
-      fromSource('async a => { await String(a.queryId); return a.result; }'),
-      fromSource('async a => { const { result, queryId } = a; await queryId; return result; }'),
-      fromSource('async a => { await a.result.numAffectedRows; return a.result; }'),
-      fromSource('async a => { if (!a.queryId) return a.result; await 1; return a.result; }'),
-      fromSource('async a => { await (a.result.rows.length + " rows"); return a.result; }'),
-      pluginOf(async ({ result }) => ({ ...result, rows: [...result.rows] })),
-      pluginOf((args) => Promise.resolve(log.push(1)).then(() => args.result)),
-      pluginOf(async ({ result }) => ({ ...result })),
-      pluginOf(async ({ result }) => ({ rows: result.rows })),
-      pluginOf(async ({ result }) => (await Promise.resolve(log.push(1)), result)),
-      pluginOf(async (args) => {
-        await Promise.resolve(log.push(args.result.rows.length));
-        return { ...args.result };
-      }),
-      pluginOf(async ({ result }) => {
-        await Promise.resolve(measure(result.rows));
-        return result;
-      }),
-      pluginOf(async (args) => await logger.transformResult(args)),
-    ];
-    for (const plugin of harmless)
-      expect(await decidedOn(words.withPlugin(plugin))).to.deep.equal(rowsOf(words));
-    expect(() => rowsOf(words.withPlugin(logger), 'check'), 'a host that cannot wait').to.throw(
-      'keepsRows',
-    );
-    expect(rowsOf(words.withPlugin(keepsRows(logger)), 'check')).to.deep.equal(rowsOf(words));
+    for (const kind of ['query', 'check'] as const) {
+      expect(() => rowsOf(words.withPlugin(logger()), kind)).to.throw('keepsRows');
+      expect(rowsOf(words.withPlugin(keepsRows(logger())), kind)).to.deep.equal(rowsOf(words));
+    }
   });
 
   const city = pathOf('card', '->', ['home', 'city']);
@@ -641,58 +530,10 @@ describe('the rows of typed statements', () => {
     expect(() => rowsOf(orNo)).to.throw('one type');
   });
 
-  it('stay those of release 0.3.0 in apply, with a warning', () => {
-    const cases: [Compilable, unknown[], string][] = [
-      [seats.select(orFalse), [{ v: true }], 'mixes booleans and numbers'],
-      [
-        seats.select(eb.fn('nullif', ['n', eb.lit(false)]).as('v')),
-        [{ v: true }],
-        'column v wrongly',
-      ],
-      [seats.select('is_on'), [{ is_on: true }], 'column is_on wrongly'],
-      [seats.select('id').where('id', 'in', [1]), [], 'pass them as text'],
-      [seats.select('n').where(pathOf('n', '->', ['a']), '=', 'York'), [], 'use ->>'],
-      [
-        seats.withPlugin(new CamelCasePlugin()).select('n as rowSize'),
-        [{ row_size: 15 }],
-        'renames',
-      ],
-    ];
-    for (const [statement, rows, warning] of cases) {
-      expect(rowsOf(statement, 'apply')).to.deep.equal(rows);
-      expect(warnings.join()).to.contain(warning);
-    }
-    expect(rowsOf(seats.select('n').where('n', 'in', [15]), 'apply')).to.deep.equal([{ n: 15 }]);
-    expect(warnings).to.deep.equal([]);
-  });
-
-  const byNumber = seats.select('id').where('id', 'in', [1]);
-
-  it('stay those of release 0.3.0 in seed', async () => {
-    const parts = [
-      sql`${pathOf('card', '->>', ['pair'])}`.as('pair'),
-      sql`${pathOf('card', '->>', ['pair', 1])}`.as('second'),
-      sql`${pathOf('card', '->>', ['any'])}`.as('any'),
-    ];
-    let rows: unknown[] = [];
-    work = (guarded) => {
-      rows = [byNumber, first.select(parts)].map((each) => all(guarded, each));
-    };
-    const empty = await openSqlDatabase({ edition: 2 });
-    service.createTables(empty);
-    service.seed(empty, { label: 'nothing', rows: () => [] }, () => {});
-    empty.close();
-    expect(rows).to.deep.equal([[], [{ pair: ['York', true], second: true, any: 1 }]]);
-  });
-
-  it("are a query's rows once apply has ended, even by a stop that skips `finally`", () => {
-    work = (guarded) => {
-      expect(all(wrapped(guarded), byNumber)).to.deep.equal([]);
-      countStoppedCall();
-      expect(all(db, byNumber)).to.deep.equal([{ id: '1' }]);
-    };
-    applyWork();
-    expect(rowsOf(byNumber)).to.deep.equal([{ id: '1' }]);
+  it('are the same in apply as in a query', () => {
+    const byNumber = seats.select('id').where('id', 'in', [1]);
+    expect(rowsOf(byNumber, 'apply')).to.deep.equal([{ id: '1' }]);
+    expect(rowsOf(seats.select(orFalse), 'apply')).to.deep.equal([{ v: 15 }]);
   });
 
   /** Stores each value in a column of a hand-written table, and returns what the expression makes of it. */

@@ -49,7 +49,7 @@ const tasks = kysely.selectFrom('tasks');
 const tea = tasks.where('tasks.id', '=', 'tea');
 
 const service = defineService({
-  ...{ name: 'typed', version: 1, edition: 2, tables, schema },
+  ...{ name: 'typed', version: 1, tables, schema },
   queries: {
     some: {
       about: 'Tasks by their ids',
@@ -126,7 +126,7 @@ describe('withKysely', () => {
   let db: SqlDatabase;
 
   beforeEach(async () => {
-    db = await openSqlDatabase({ edition: 2 });
+    db = await openSqlDatabase();
     service.createTables(db);
     const stamp = '000000000001';
     const decision = service.applyForced(db, 'fill', {}, { user: 'ann', id: 's:1', stamp });

@@ -37,13 +37,9 @@ function errorOf(fail: () => unknown): Error {
   return expect.fail('nothing was thrown');
 }
 
-for (const [edition, isOnPages] of [
-  [1, false],
-  [2, false],
-  [2, true],
-] as const) {
-  describe(`ordinary code in edition ${edition}, ${isOnPages ? 'on pages' : 'in memory'}`, () => {
-    const service = serviceWith({ edition });
+for (const isOnPages of [false, true]) {
+  describe(`ordinary code, ${isOnPages ? 'on pages' : 'in memory'}`, () => {
+    const service = serviceWith({});
     let environment: ProcessEnvironment;
     let database: StateDatabase;
     let warnings: string[];
@@ -65,7 +61,7 @@ for (const [edition, isOnPages] of [
 
     beforeEach(() => {
       warnings = [];
-      new StatementWarnings((warning) => warnings.push(warning)).observeMistakes(database);
+      new StatementWarnings((warning) => warnings.push(warning)).observe(database);
       database.exec(
         'DROP TABLE IF EXISTS posts; DROP TABLE IF EXISTS "order"; DROP TABLE IF EXISTS tags',
       );
@@ -101,9 +97,9 @@ for (const [edition, isOnPages] of [
 
     it('names quoted text in a constraint, an index and a migration', () => {
       const migrations = { 2: 'UPDATE posts SET audience = "audiense"' };
-      serviceWith({ edition, version: 2, migrations }).bringForward(database);
+      serviceWith({ version: 2, migrations }).bringForward(database);
       const forced = `CREATE TABLE tags (id PRIMARY KEY CHECK ("di" <> '')) WITHOUT ROWID; CREATE UNIQUE INDEX "one" ON tags ("idd")`;
-      serviceWith({ edition, schema: { forced } }).createTables(database);
+      serviceWith({ schema: { forced } }).createTables(database);
       expect(warnings.map((line) => line.split(' is no column')[0])).to.deep.equal([
         'in a migration, "audiense"',
         'in the schema of tags, "di"',
@@ -141,11 +137,7 @@ for (const [edition, isOnPages] of [
       const named: Work = (db) => db.all('SELECT :id', { id: 1 } as never);
       expect(() => read(named)).to.throw('pass the parameters as a list');
       const { message } = errorOf(() => write(named));
-      expect(message).to.equal(
-        edition === 1
-          ? 'expected 1 parameters, got undefined, in SQL: SELECT :id'
-          : 'params.findIndex is not a function',
-      );
+      expect(message).to.equal('params.findIndex is not a function');
       expect(asShown(message)).to.contain('pass the parameters as a list');
     });
 
@@ -173,12 +165,11 @@ for (const [edition, isOnPages] of [
       const table = 'CREATE TABLE IF NOT EXISTS `order`("id" TEXT PRIMARY KEY) WITHOUT ROWID';
       database.exec('DROP TABLE posts');
       const indexed = `${table};--> next\nCREATE INDEX [group] ON "order" (id)`;
-      serviceWith({ edition, schema: { forced: indexed } }).createTables(database);
+      serviceWith({ schema: { causal: indexed } }).createTables(database);
       database.run('INSERT INTO "order" VALUES (?)', ['1']);
-      serviceWith({ edition, schema: { forced: table } }).bringForward(database);
-      const forced = table.replace('TEXT', 'INTEGER');
-      const migrations = { 2: proposeMigration(database, forced).join(';') };
-      const next = serviceWith({ edition, version: 2, migrations, schema: { forced } });
+      const causal = table.replace('TEXT', 'INTEGER');
+      const migrations = { 2: proposeMigration(database, causal).join(';') };
+      const next = serviceWith({ version: 2, migrations, schema: { causal } });
       next.bringForward(database);
       expect(next.visibleState(database)).to.deep.equal([[{ id: 1 }]]);
       const named = (name: string) => () =>

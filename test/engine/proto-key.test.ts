@@ -17,7 +17,7 @@ describe('the key __proto__', () => {
     const words = defineService({
       name: 'words',
       version: 1,
-      schema: { causal: 'CREATE TABLE words (word TEXT PRIMARY KEY)' },
+      schema: { causal: 'CREATE TABLE words (word TEXT PRIMARY KEY) WITHOUT ROWID' },
       visibleState: ['SELECT word FROM words ORDER BY word'],
       queries: {
         count: {

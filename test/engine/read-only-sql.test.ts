@@ -5,12 +5,11 @@ import type { SqlAnswer } from '../../src/base/sql-query.js';
 import type { StateDatabase } from '../../src/platform/ports/database.js';
 import { defineService } from '../../src/engine/service/define.js';
 import { answerSql } from '../../src/engine/guard/read-only-sql.js';
-import { BUILDS, openBuild } from './editions.js';
+import { BUILDS, openBuild } from './sql-bench.js';
 
 const shop = defineService({
   name: 'shop',
   version: 1,
-  edition: 2,
   tables: { tasks: { key: { id: z.string() }, columns: { title: z.string() } } },
   schema: {
     causal: `
@@ -51,7 +50,7 @@ for (const build of BUILDS) {
     const values = (sql: string): unknown[] => ask(sql).rows.flat();
 
     beforeEach(async () => {
-      db = await openBuild(build, 2);
+      db = await openBuild(build);
       shop.createTables(db);
       db.exec(`INSERT INTO lists VALUES ('live', 0), ('dead', 1);
         INSERT INTO items VALUES ('1', 'live', 'milk'), ('2', 'dead', 'tea');

@@ -20,7 +20,7 @@ function judge(how: string, otherwise?: unknown) {
 }
 const causal = { ordering: 'causal', args, apply() {} };
 export default defineService({
-  name: 'guarded', edition: 3,
+  name: 'guarded',
   tables: { rows: { key: args.shape } },
   authorize: (db, { operation, args }) => operation === 'ruled' ? judge(args.how) : undefined,
   queries: {

@@ -10,18 +10,11 @@ import {
   type ForcedUpdate,
   type Schemas,
   type ServiceDefinition,
-  type ServiceInput,
 } from '../../src/engine/contract/contract.js';
 import { defineService, type TypedService } from '../../src/engine/service/define.js';
 
 // The compiler checks these lines.
 ({}) as ConnectOptions satisfies ClientOptions;
-({}) as ServiceInput<Schemas, Schemas> satisfies { version: number };
-({}) as Parameters<typeof defineService>[0] satisfies { name: string; version: number };
-({}) as Parameters<typeof defineService<Schemas, Schemas>>[0] satisfies { version: number };
-({}) as Parameters<typeof defineService>[0]['queries' | 'updates'][string] satisfies {
-  about: string;
-};
 ({}) as ApplyContext satisfies Parameters<CausalUpdate['apply']>[2];
 ({}) as ApplyContext satisfies Parameters<ForcedUpdate['apply']>[2];
 defineUpdate({
@@ -46,15 +39,12 @@ describe('a call of defineService', () => {
     expect(service.version).to.equal(1);
   });
 
-  it('accepts a generic name, and its own parameter type', () => {
+  it('accepts a generic name', () => {
     const named = <Name extends string>(name: Name): [Name, number] => [
       name,
       defineService({ ...empty, name, version: 2 }).version,
     ];
-    const next = (fields: Parameters<typeof defineService>[0]) =>
-      defineService({ ...fields, version: fields.version + 1 });
     expect(named('notes')).to.deep.equal(['notes', 2]);
-    expect(next({ ...empty, name: 'notes', version: 2 }).version).to.equal(3);
   });
 });
 
@@ -63,14 +53,16 @@ describe('the type ServiceDefinition', () => {
     const first: ServiceDefinition<Schemas, Schemas> = {
       name: 'notes',
       version: 1,
-      schema: { causal: 'CREATE TABLE notes (id PRIMARY KEY)' },
+      schema: { causal: 'CREATE TABLE notes (id PRIMARY KEY) WITHOUT ROWID' },
       visibleState: ['SELECT * FROM notes ORDER BY id'],
       queries: {},
       updates: {},
     };
     const second = defineService({
       ...first,
-      schema: { causal: `${first.schema.causal}; CREATE TABLE tags (id PRIMARY KEY)` },
+      schema: {
+        causal: `${first.schema.causal}; CREATE TABLE tags (id PRIMARY KEY) WITHOUT ROWID`,
+      },
       visibleState: [...first.visibleState, 'SELECT * FROM tags ORDER BY id'],
     });
     expect(second.visibleStatements).to.have.length(2);

@@ -12,7 +12,6 @@ const titles = { args: z.object({ team }), run: () => ['Salaries'] };
 
 const service = defineService({
   name: 'issues',
-  edition: 3,
   tables: {
     issues: { key: { team, id: z.string() } },
     drafts: { key: { user: z.string(), id: z.string() } },
@@ -56,7 +55,7 @@ describe("a scope's query at a replica", () => {
   let engine: Engine;
 
   before(async () => {
-    const database = await openSqlDatabase({ edition: 3 });
+    const database = await openSqlDatabase();
     service.createTables(database);
     engine = new Engine({ service, database });
   });

@@ -146,7 +146,6 @@ describe('authorize', () => {
 void (<Table extends TableDefinition>(table: Table) =>
   defineService({
     name: 'generic',
-    edition: 3,
     tables: { table, notes: { key: { id: z.string() } } },
     queries: {},
     updates: {

@@ -1,13 +1,12 @@
 import { expect } from 'chai';
 import { LIMITS } from '../../src/base/limits.js';
-import type { Edition, SqlValue, StateDatabase } from '../../src/platform/ports/database.js';
+import type { SqlValue, StateDatabase } from '../../src/platform/ports/database.js';
 import {
   DATE_FUNCTIONS,
-  REPLACED_FUNCTIONS,
   UNPORTABLE_FUNCTIONS,
   UNSETTLED_FUNCTIONS,
 } from '../../src/engine/sql/functions.js';
-import { type Build, BUILDS, callsOf, openBuild } from './editions.js';
+import { type Build, BUILDS, callsOf, openBuild } from './sql-bench.js';
 
 const VALUES = [
   ...['NULL', '0', '-1', '12', '0.1', '-2.5', '1e308', '5e-324', '9223372036854775807'],
@@ -31,8 +30,8 @@ const ARGUMENTS = [
 ];
 
 /** Stores the arguments in a table, so that each call is compiled only once. */
-async function openWithArguments(build: Build, edition: Edition): Promise<StateDatabase> {
-  const db = await openBuild(build, edition);
+async function openWithArguments(build: Build): Promise<StateDatabase> {
+  const db = await openBuild(build);
   db.exec('CREATE TABLE args (count, n, a, b, c, PRIMARY KEY (count, n)) WITHOUT ROWID');
   const rows = ARGUMENTS.flatMap((lists, count) =>
     lists.map(
@@ -52,37 +51,32 @@ function outcomeOf(db: StateDatabase, sql: string, n: number): unknown {
 }
 
 describe('the two builds of SQLite', () => {
-  for (const edition of [1, 2] as const) {
-    it(`compute alike in edition ${edition}, except for the listed functions`, async () => {
-      const [memory, pages] = [
-        await openWithArguments('memory', edition),
-        await openWithArguments('pages', edition),
-      ];
-      const calls = new Map(
-        [...callsOf(memory), ...callsOf(pages)].map((call) => [`${call.name} ${call.count}`, call]),
-      );
-      const differing = new Set<string>();
-      for (const { name, count, over } of calls.values()) {
-        if (UNSETTLED_FUNCTIONS.has(name) || UNPORTABLE_FUNCTIONS.has(name)) continue;
-        const args = ALLOCATING.includes(name) ? '3' : COLUMNS.slice(0, count).join();
-        const sql = `SELECT typeof(v), quote(v), v FROM (SELECT "${name}"(${args}) ${over} AS v
+  it('compute alike, except for the listed functions', async () => {
+    const [memory, pages] = [await openWithArguments('memory'), await openWithArguments('pages')];
+    const calls = new Map(
+      [...callsOf(memory), ...callsOf(pages)].map((call) => [`${call.name} ${call.count}`, call]),
+    );
+    const differing = new Set<string>();
+    for (const { name, count, over } of calls.values()) {
+      if (UNSETTLED_FUNCTIONS.has(name) || UNPORTABLE_FUNCTIONS.has(name)) continue;
+      const args = ALLOCATING.includes(name) ? '3' : COLUMNS.slice(0, count).join();
+      const sql = `SELECT typeof(v), quote(v), v FROM (SELECT "${name}"(${args}) ${over} AS v
           FROM args, (VALUES (1), (2)) WHERE count = ${count} AND n = ?)`;
-        for (const n of ARGUMENTS[count]?.keys() ?? []) {
-          if (outcomeOf(memory, sql, n) !== outcomeOf(pages, sql, n)) differing.add(name);
-        }
+      for (const n of ARGUMENTS[count]?.keys() ?? []) {
+        if (outcomeOf(memory, sql, n) !== outcomeOf(pages, sql, n)) differing.add(name);
       }
-      expect([...differing]).to.have.members(edition === 1 ? [...REPLACED_FUNCTIONS] : []);
-      expect([...calls.keys()]).to.include.members([...DATE_FUNCTIONS].map((name) => `${name} 2`));
-      memory.close();
-      pages.close();
-    }).timeout(90_000);
-  }
+    }
+    expect([...differing]).to.eql([]);
+    expect([...calls.keys()]).to.include.members([...DATE_FUNCTIONS].map((name) => `${name} 2`));
+    memory.close();
+    pages.close();
+  }).timeout(90_000);
 
   for (const build of BUILDS) {
     describe(`with the state in ${build}`, () => {
       let db: StateDatabase;
       before(async () => {
-        db = await openBuild(build, 1);
+        db = await openBuild(build);
       });
       after(() => db.close());
 

@@ -119,8 +119,6 @@ describe('statement guard', () => {
       'INSERT INTO hearsay_own VALUES (1)',
       'writes hearsay_own, which is not a table of the service',
     ],
-    ['apply-causal', "SELECT date('now')", 'calls date'],
-    ['seed', "SELECT value FROM json_each('[1]')", 'calls a table-valued function'],
     ['apply-causal', 'DELETE FROM hearsay_own', 'writes hearsay_own'],
     ['apply-causal', "INSERT INTO facts SELECT 'a', random()", 'calls random'],
     ['apply-causal', "INSERT INTO rows VALUES ('a', 'then')", 'declare it WITHOUT ROWID'],

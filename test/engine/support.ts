@@ -64,7 +64,7 @@ export class OpenService {
 }
 
 export async function openService(service: Service, source?: Source): Promise<OpenService> {
-  const db = await openSqlDatabase({ edition: service.edition });
+  const db = await openSqlDatabase();
   service.createTables(db);
   if (source !== undefined) service.seed(db, source, () => {});
   return new OpenService(service, db);

@@ -62,7 +62,6 @@ const args = z.object({ ws: text, sql: text.default(TIED[0] as string) });
 const service = defineService({
   name: 'ties',
   version: 1,
-  edition: 2,
   tables: {
     issues: { key: { ws: text, id: text }, columns: { title: text } },
     notes: { key: { ws: text, issue: text, id: text } },
@@ -92,12 +91,12 @@ const service = defineService({
 
 describe('a local query that selects among tied rows', () => {
   it('gets a warning, unless the tied rows are alike', async () => {
-    const db = await openSqlDatabase({ edition: 2 });
+    const db = await openSqlDatabase();
     service.createTables(db);
     const warns = (operation: string, sql: string): boolean => {
       const warnings: string[] = [];
       Object.assign(db, { onMistake: (warning: string) => warnings.push(warning) });
-      service.query(db, operation, { sql }, 'ann');
+      service.query(db, operation, { ws: 'w', sql }, 'ann');
       return warnings.some((warning) => warning.includes('rows may tie'));
     };
     expect([...TIED, ...UNTIED].filter((sql) => warns('all', sql))).to.deep.equal(TIED);

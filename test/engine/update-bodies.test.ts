@@ -5,7 +5,6 @@ import { expect } from 'chai';
 import { nanoid } from 'nanoid';
 import { z } from 'zod';
 import type { UpdateBody } from '../../src/log/record.js';
-import { upgradeService } from '../../src/engine/compat/service.js';
 import { UpdateBodies } from '../../src/engine/execution/update-bodies.js';
 import type { Update as Definition } from '../../src/engine/contract/contract.js';
 import { defineService, type Service } from '../../src/engine/service/define.js';
@@ -112,18 +111,6 @@ describe('a schema that generates values', () => {
     expect(() => bodyOf(service, { value: { name: 'ann', password: 'x' } })).to.throw(
       'must return JSON that the schema itself accepts',
     );
-  });
-
-  it('is refused if an older copy of the package defined the service', () => {
-    const older = { ...withValue(ID) };
-    Reflect.deleteProperty(older, 'generatedArgument');
-    expect(() => bodyOf(upgradeService(older), {})).to.throw('generates another value for value');
-  });
-
-  it('may use Math.random if an older copy of the package defined the service', () => {
-    const older = { ...withValue(z.number().default(() => Math.random())) };
-    Reflect.deleteProperty(older, 'generatedArgument');
-    expect(bodyOf(upgradeService(older), {})).to.deep.equal(bodyOf(upgradeService(older), {}));
   });
 
   it('may use constants that its module declares after the service, and still makes no two bodies', () => {

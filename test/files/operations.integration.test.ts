@@ -268,7 +268,6 @@ describe('operating a cluster with files', function () {
         service: defineService({
           name: 'photos',
           version,
-          edition: 3,
           migrations: {
             ...(version > 1 && { 2: '' }),
             ...(version > 2 && { 3: 'ALTER TABLE photos RENAME COLUMN image TO picture' }),

@@ -46,7 +46,6 @@ describe('a file column', () => {
       defineService({
         name: 's',
         version: 1,
-        edition: 3,
         tables: { t: { key: { id: z.string() }, columns: { column } } },
         queries: {},
         updates: {},
@@ -56,7 +55,7 @@ describe('a file column', () => {
   });
 
   it('names a file in each scope, also beyond a page of equal references', async () => {
-    const db = await openSqlDatabase({ edition: 3 });
+    const db = await openSqlDatabase();
     service.createTables(db);
     const stored = JSON.stringify({ hash, bytes: 0, type: 'image/png' });
     for (let n = 0; n < 900; n++)

@@ -10,7 +10,6 @@ const image = file({ ...limits, acceptsCopies: true });
 export const service = defineService({
   name: 'photos',
   version: 1,
-  edition: 3,
   tables: {
     photos: { key: { team, id }, columns: { image: image.nullable() } },
     barred: { key: { team } },

@@ -30,7 +30,6 @@ import {
 const barred = { key: { team: z.string() } };
 const WITHOUT = defineService({
   name: 'photos',
-  edition: 3,
   tables: { barred },
   queries: {},
   updates: {},
@@ -79,7 +78,7 @@ describe('the files of an undone release', function () {
   });
 
   it('count as named for the sweep, until their rows are removed', async () => {
-    const database = closedLater(await openSqlDatabase({ edition: 3 }));
+    const database = closedLater(await openSqlDatabase());
     const later = build(
       { barred, photos: { key: { id: z.int() }, columns: { image: z.string() } } },
       '',

@@ -28,7 +28,7 @@ const build = (
   scopes: Record<string, string[]>,
 ): Service =>
   defineService({
-    ...{ name: 'album', edition: 3, version, tables, queries: {} },
+    ...{ name: 'album', version, tables, queries: {} },
     migrations: version > 1 ? { 2: '' } : {},
     scopes: Object.fromEntries(
       Object.entries(scopes).map(([name, held]) => [

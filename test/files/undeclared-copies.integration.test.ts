@@ -25,7 +25,6 @@ const args = z.object({ ...key, ...columns, to: z.string().default('') });
 
 const service = defineService({
   name: 'photos',
-  edition: 3,
   tables: {
     photos: { key, columns: { image: columns.image.nullable() } },
     log: { key, columns },

@@ -101,7 +101,7 @@ async function recovered(parts: readonly Uint8Array[]): Promise<void> {
   const disk = new MemoryDisk();
   disk.groups.push(first, second);
   disk.snapshots.set(0, snapshot);
-  const database = await openSqlDatabase({ edition: 3 });
+  const database = await openSqlDatabase();
   try {
     const found = await inWords(() => recoverReplica(new MemoryJournal(disk), database, false));
     if (found !== undefined) expect(found.lastGroup).to.equal(2);
@@ -154,7 +154,7 @@ async function imported(texts: readonly string[]): Promise<SqlDatabase> {
         options,
       ),
   };
-  const database = await openSqlDatabase({ edition: 3 });
+  const database = await openSqlDatabase();
   try {
     movies.createTables(database);
     movies.seed(database, source, () => {});

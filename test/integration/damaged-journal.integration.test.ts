@@ -86,7 +86,7 @@ describe('a replica whose journal was damaged while it was down', () => {
     /** Starts it: what it executes must be the first so many of the updates, as they were. */
     async function start(what: string, isOnlyMember: boolean): Promise<Start> {
       const journal = await openLevelJournal({ folder, create: false });
-      const database = await openSqlDatabase({ edition: 3 });
+      const database = await openSqlDatabase();
       try {
         const recovered = await recoverReplica(journal, database, isOnlyMember);
         const memberId = memberIdOf('rm-1' as Name, 'test');

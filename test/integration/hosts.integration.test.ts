@@ -20,7 +20,7 @@ const book = (db, { id }) => db.run('INSERT OR IGNORE INTO booked VALUES (?)', [
 const put = (db, { id, amount }) => db.put('notes', { id, amount });
 const fail = () => { throw new Error('a bug'); };
 export default defineService({
-  name: 'hosts', edition: 3,
+  name: 'hosts',
   tables: { notes: { key: { id: z.string() }, columns: { amount: z.int(), text: z.string().trim().default('none') } } },
   schema: {
     causal: 'CREATE TABLE seen (id TEXT PRIMARY KEY) WITHOUT ROWID',

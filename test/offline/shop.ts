@@ -11,7 +11,6 @@ export const shopOf = (version: number, most: number) =>
   defineService({
     name: 'shop',
     version,
-    edition: 3,
     migrations: version > 1 ? { 2: '' } : {},
     tables: {
       items: {

@@ -106,7 +106,7 @@ export const closed = { ...look, check: () => refuse('closed') };
 export const timed = { about: '', ordering: 'forced', args, apply: (_db, _args, { timeMs }) => timeMs } satisfies Update<typeof args>;
 export const patchOf = (db: MergedDatabase<{}>) => db.patch;
 export const tickets = defineService({
-  name: 'tickets', version: 1, edition: 3, schema: {}, visibleState: [],
+  name: 'tickets', version: 1, schema: {}, visibleState: [],
   queries: { left, all: { about: '', args: z.object({}), run: () => ['Lear'] } },
   updates: {
     look,
@@ -203,7 +203,7 @@ import { connect, defineService, HearsayError, type kv, type PageClient, startCl
 import { z } from 'zod';
 
 export const shows = defineService({
-  name: 'shows', version: 1, edition: 3, schema: {}, visibleState: [], updates: {},
+  name: 'shows', version: 1, schema: {}, visibleState: [], updates: {},
   queries: { all: { about: '', args: z.object({}), run: () => ['Lear'] } },
 });
 export const titles: string[] = (await (await connect<typeof shows>('/db')).query('all')).value;

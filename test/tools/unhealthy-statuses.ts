@@ -101,10 +101,6 @@ export const UNHEALTHY: Readonly<Record<WarningKind, readonly [ClusterStatus, ..
     statusWith({ orphans: [{ table: 'cards', parent: 'boards', rows: 2, sql: 'SELECT 1' }] }),
     'ORPHANS: 2 rows of cards without a row of boards',
   ],
-  importedRelease: [
-    statusWith({ importedRelease: '0.6.0' }),
-    'rm-1 runs the service on the engine of hearsay 0.6.0',
-  ],
   absences: [
     statusWith({ unsettledUpdates: 3, lostUpdates: 4 }),
     'unsettled updates: 3 at rm-1',

@@ -7,7 +7,6 @@ import { World as SimulatedWorld, type WorldInit } from '../../lab/sim/world.js'
 import type { StateDatabase } from '../../src/platform/ports/database.js';
 import { kv } from '../../src/services/kv/kv.js';
 import { openSqlDatabase } from '../../src/engine/sqlite/sql-database.js';
-import type { SqlEngineOptions } from '../../src/engine/sqlite/sql-engine.js';
 import { RawFrontend } from './raw-frontend.js';
 import { TravellingClient } from './travelling-client.js';
 
@@ -25,14 +24,11 @@ export class World extends SimulatedWorld {
   knownGap: RegExp | null = null;
   #nextTraveller = 1;
 
-  constructor(
-    init: WorldInit,
-    openDatabase: (options: SqlEngineOptions) => Promise<StateDatabase> = openSqlDatabase,
-  ) {
+  constructor(init: WorldInit, openDatabase: () => Promise<StateDatabase> = openSqlDatabase) {
     super(
       { trace: true, ...init },
       {
-        openDatabase: (_, __, edition = init.service.edition) => openDatabase({ edition }),
+        openDatabase: () => openDatabase(),
         settled: () => new Promise((resolve) => setImmediate(resolve)),
       },
     );

@@ -54,7 +54,6 @@ export interface TillRow {
 export const service = defineService({
   name: 'shop',
   version: 1,
-  edition: 3,
   tables,
   authorize: (_db, { user, kind, args }) =>
     kind === 'query' || (args as Entry).till === user ? undefined : refuse('not your till'),

@@ -61,7 +61,7 @@ export function observeExecutions(
   return {
     ...service,
     ...(service.next && { next: observeExecutions(service.next, onExecuted, recorders) }),
-    ...(service.recording && { recording: observed(service.recording) }),
+    recording: observed(service.recording),
     apply(db, operation, args, context) {
       service.apply(db, operation, args, context);
       report(db, { operation, args }, context.stamp);

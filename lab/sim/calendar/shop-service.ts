@@ -10,7 +10,6 @@ export const shopService = (version: 1 | 2): Service =>
   defineService({
     name: 'shop',
     version,
-    edition: 3,
     ...(version === 2 && { migrations: { 2: '' } }),
     tables: {
       sales: { key, columns: { cents: z.int().default(100) }, counters: ['runs'] },

@@ -60,7 +60,7 @@ export function withTraps(service: Service): Service {
   );
   return {
     ...service,
-    ...(service.recording && { recording: recordingWithTraps(service.recording) }),
+    recording: recordingWithTraps(service.recording),
     operations: [...service.operations, ...traps],
     orderingOf: (operation) => ORDERINGS.get(operation) ?? service.orderingOf(operation),
     parse(kind, operation, args, user) {

@@ -1,6 +1,6 @@
 /** The pages of `--state disk`. They lie on the journal's disk, and share its delays, faults and copies. */
 
-import type { Edition, FormerState, StateDatabase } from '../../../src/platform/ports/database.js';
+import type { FormerState, StateDatabase } from '../../../src/platform/ports/database.js';
 import type { MemoryDisk } from '../../../src/platform/journal/memory-journal.js';
 import { formerStateIn } from '../../../src/engine/sqlite/pages/former-state.js';
 import { openPagedDatabase } from '../../../src/engine/sqlite/pages/paged-database.js';
@@ -17,8 +17,8 @@ export function copyPages(from: MemoryDisk, to: MemoryDisk): void {
 
 export const losePages = (disk: MemoryDisk): void => void pagesByDisk.delete(disk);
 
-export const openPages = (disk: MemoryDisk, edition?: Edition): Promise<StateDatabase> =>
-  openPagedDatabase(storeOn(disk), LIMITS, undefined, { edition });
+export const openPages = (disk: MemoryDisk): Promise<StateDatabase> =>
+  openPagedDatabase(storeOn(disk), LIMITS);
 
 export const openFormerPages = (disk: MemoryDisk): Promise<FormerState | null> =>
   formerStateIn(storeOn(disk), async () => {});

@@ -37,7 +37,6 @@ import type { LogAudit } from '../audit/log-audit.js';
 import { copyPages, losePages, openFormerPages, openPages } from './disk-pages.js';
 import { newFrontend } from './frontend-host.js';
 import { Host, type Surroundings } from './host.js';
-import type { Service } from '../../../src/engine/service/define.js';
 import { type ReadersMode, SimulatedReaders } from './simulated-readers.js';
 import { SimulatedWatchdog } from './simulated-watchdog.js';
 
@@ -48,10 +47,7 @@ export interface ReplicaHostInit {
   /** Where members are not given: it founds the cluster. */
   readonly founds: boolean;
   /** For the state of this member, or of nobody. */
-  readonly openDatabase: (
-    member: MemberId | undefined,
-    edition: Service['edition'],
-  ) => Promise<StateDatabase>;
+  readonly openDatabase: (member: MemberId | undefined) => Promise<StateDatabase>;
   readonly tuning: Partial<ReplicaTuning>;
   readonly initialState: Uint8Array | null;
   readonly restored: Restored | undefined;
@@ -324,7 +320,6 @@ export class ReplicaHost extends Host {
 
   #stateStorage(process: Process): Pick<LifecycleComponents, 'openDatabase' | 'openFormerState'> {
     const { features } = this.surroundings;
-    const { edition } = this.service;
     const drawn = this.#init.usesPages();
     const usesPages = this.#hadPages ?? drawn;
     this.#usedPages = usesPages;
@@ -335,8 +330,8 @@ export class ReplicaHost extends Host {
     return {
       openDatabase: async (member, storage) => {
         const database = await (usesPages
-          ? openPages(disk(storage), edition)
-          : this.#init.openDatabase(member, edition));
+          ? openPages(disk(storage))
+          : this.#init.openDatabase(member));
         // The last database is that of the serving identity.
         if (storage === this.#storage) process.databases.push(database);
         else process.databases.unshift(database);
@@ -426,7 +421,7 @@ export class ReplicaHost extends Host {
     const { database } = this;
     if (database === null) return null;
     // The service's statements do not fit the tables yet (rule N7).
-    if (this.service.recording?.pendingMigration(database)) return 'awaiting its migration';
+    if (this.service.recording.pendingMigration(database)) return 'awaiting its migration';
     return this.service.stateHash(database);
   }
 
@@ -455,7 +450,7 @@ export class ReplicaHost extends Host {
         database: initialState,
         ...(restored && { restored }),
       };
-    const initial = await this.#init.openDatabase(undefined, this.service.edition);
+    const initial = await this.#init.openDatabase(undefined);
     this.service.createTables(initial);
     const database = initial.export();
     initial.close();

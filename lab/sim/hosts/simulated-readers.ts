@@ -76,7 +76,7 @@ export class SimulatedReaders implements Readers {
     const scheduler = { after: real.after.bind(real), monotonicMs: () => spentMs };
     const report = (event: ReaderEvent): void => void events.push(event);
     try {
-      const database = await openView(view, service.edition, isInMemory);
+      const database = await openView(view, isInMemory);
       const isClosed = await readView({ service, database, scheduler, watchdog, report }, calls);
       if (!isClosed) database.close();
     } catch (error) {

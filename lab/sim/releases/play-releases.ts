@@ -77,8 +77,8 @@ class Play {
     const world = this.#world;
     const [{ forced = false }, releases] = [this.#options, this.#releases];
     // Loading SQLite takes real time, for which virtual time does not wait.
-    (await openSqlDatabase({ edition: 3 })).close();
-    (await openPages(new MemoryDisk(), 3)).close();
+    (await openSqlDatabase()).close();
+    (await openPages(new MemoryDisk())).close();
     await world.start();
     const clerks = new Clerks(world, this.#ledger, releases.flat());
     const callers = new Callers(world, this.#ledger, clerks, forced);

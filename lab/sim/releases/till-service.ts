@@ -136,7 +136,6 @@ export function tillService(build: Build, editSell = (sell: Sell): Sell => sell)
     name: 'till',
     version: build.migrations.length + 1,
     migrations: Object.fromEntries(build.migrations.map((sql, index) => [index + 2, sql])),
-    edition: 3,
     tables: tablesOf(build),
     schema: { forced: bookingsOf(build) },
     queries: {},

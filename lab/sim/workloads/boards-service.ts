@@ -112,7 +112,6 @@ const rowsOf = (db: Database, board: number): Record<string, Json> =>
 export const service: Service = defineService({
   name: 'boards',
   version: 1,
-  edition: 3,
   tables,
   schema: { forced: PAYMENTS },
   seed(db) {

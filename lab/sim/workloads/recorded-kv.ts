@@ -18,7 +18,6 @@ export function recordedKv(): Service {
   return defineService({
     name: kv.name,
     limits: STANDARD_LIMITS,
-    edition: 3,
     schema: { forced: FORCED_SCHEMA },
     tables: {
       entries: { key: { key: z.string() }, columns: { value: z.string() } },

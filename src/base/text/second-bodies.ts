@@ -14,4 +14,4 @@ export const secondBodyText = ({ id, operation, isRecorded }: SecondBody): strin
 
 export const SECOND_BODY_REMEDY =
   'a retry has met another build or time zone, or a client has reused an id: check the rows of that update. ' +
-  'In edition 3, counters count such a call once';
+  'Counters count such a call once';

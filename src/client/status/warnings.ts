@@ -18,7 +18,6 @@ import {
   majorityNotes,
   replicasOf,
 } from './member-notes.js';
-import { IMPORT_REMEDY, importedReleaseText } from '../../base/text/imported-release.js';
 import { orphanRemedy, SAME_TABLES } from '../../base/text/table-remedies.js';
 import { SECOND_BODY_REMEDY, secondBodyText } from '../../base/text/second-bodies.js';
 
@@ -154,14 +153,6 @@ const WARNINGS = {
       tableConflicts.map((conflict) => `TABLES DIFFER at ${name}: ${conflict}`),
     ),
     remedies: () => [SAME_TABLES],
-  },
-  importedRelease: {
-    severity: 'notice',
-    find: (status) =>
-      [...replicasOf(status), ...status.frontends].flatMap(({ name, importedRelease = null }) =>
-        importedRelease === null ? [] : `${name} ${importedReleaseText(importedRelease)}`,
-      ),
-    remedies: () => [IMPORT_REMEDY],
   },
   absences: {
     severity: 'fault',

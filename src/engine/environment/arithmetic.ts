@@ -29,7 +29,7 @@ function checksumOf(paths: readonly string[]): string {
   return sum.toString(16);
 }
 
-/** Returns `PROCESSOR/NODE/POWERS/OTHERS`. Call it after the service's edition has chosen how powers are computed. */
+/** Returns `PROCESSOR/NODE/POWERS/OTHERS`. Call it after `usePortablePowers`. */
 export const measureArithmetic = (): string =>
   [
     arch,
@@ -72,6 +72,6 @@ export class Arithmetic {
         ? 'the service may use functions such as Math.exp or **'
         : `the service uses ${found[0] === POWER ? `** or ${POWER}` : found[0]} in ${found[1]}`;
     const cause = `this machine (${machineOf(this.own)}) rounds differently from ${title} (${machineOf(other)})`;
-    return `${cause}, and ${use}; if an update stores the result, compute it with SQL in edition 3, or use equal machines`;
+    return `${cause}, and ${use}; if an update stores the result, compute it with SQL, or use equal machines`;
   }
 }

@@ -66,7 +66,7 @@ const TABLE: Record<string, Rights & Handler> = {
     ...{ kind: 'query', caller: 'operator', description: SQL },
     answer({ service, database }, { args }) {
       const answer = answerSql(database, service.visibleStatements, args, service.declaredTypeOf);
-      const references = answer.types && service.recording?.references.map(describeReference);
+      const references = answer.types && service.recording.references.map(describeReference);
       return references?.length ? { ...answer, references } : answer;
     },
   },

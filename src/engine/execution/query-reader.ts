@@ -142,21 +142,21 @@ export class QueryReader {
     return this.#bodies.argumentsOf({ session, n, stamp, operation, args, user }, hasPeers);
   }
 
-  /** The implied check of edition 3. It follows the rule, so that it shows no row to a caller without access (rule N9). */
+  /** The implied check. It follows the rule, so that it shows no row to a caller without access (rule N9). */
   #findRows(call: QueryCall, id: Pick<UpdateId, 'session' | 'n'>): Outcome {
     const { recording } = this.#service;
     const form = formOfRequest(call);
     let message: string | null = null;
-    if (recording && form.kind === 'writes' && form.needs) {
+    if (form.kind === 'writes' && form.needs) {
       const { args = call.args, writes, needs } = form;
       message = recording.missingFor(this.#database, args, { writes, needs });
-    } else if (recording && form.kind === 'call' && form.needsAt) {
+    } else if (form.kind === 'call' && form.needsAt) {
       const body = madeBodyOf({ ...call, ...id, stamp: form.needsAt });
       const args = withoutMark(body.args);
       message = recording.missingForCall(this.#database, call.operation, args, contextOf(body));
     }
     if (message === null) return { kind: 'holds' };
-    const issues = recording?.issuesOf(message);
+    const issues = recording.issuesOf(message);
     return { kind: 'missing', message, ...(issues && { issues }) };
   }
 

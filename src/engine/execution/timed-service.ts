@@ -4,7 +4,6 @@ import { during } from '../contract/apply-context.js';
 import type { Service } from '../service/define.js';
 import { atTime, timeOfStamp } from '../environment/update-time.js';
 
-/** The caller pins the time, and not `defineService`, because an older copy of the package may have built the service. */
 export const atWriteTime = (service: Service): Service => ({
   ...service,
   apply: (db, operation, args, context) =>

@@ -209,7 +209,7 @@ export class UpdateBodies {
         return ordering === 'forced' ? null : 'only the primary supplies statements';
       case 'trial':
       case 'call':
-        if (operation === MIGRATE && ordering === 'forced' && this.#service.recording) return null;
+        if (operation === MIGRATE && ordering === 'forced') return null;
         return (
           this.calls.objectionTo(call, isPeerNewer) ??
           (this.orderingOf(operation) === ordering ? null : `${operation} is not ${ordering}`)

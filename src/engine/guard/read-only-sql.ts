@@ -1,5 +1,5 @@
 /**
- * Runs an administrator's statement on a replica's state. The statement may do what a query of edition 2 may do, and
+ * Runs an administrator's statement on a replica's state. The statement may do what a query may do, and
  * read `sqlite_schema`. Two checks keep it from writing:
  * - Its first word must be SELECT, WITH or VALUES, also after EXPLAIN QUERY PLAN. SQLite runs some pragmas while it
  * compiles them, even for EXPLAIN.

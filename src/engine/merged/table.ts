@@ -43,7 +43,7 @@ export class MergedTable implements RowStore {
   readonly name: string;
   readonly writesName: string;
   readonly mayCount: boolean;
-  /** In edition 3, returns the table together with the spare values that a database has for it, if any (rule N14). */
+  /** Returns the table together with the spare values that a database has for it, if any (rule N14). */
   widenedIn: ((db: Database) => RowStore | undefined) | undefined;
   /** For a forced table, returns whether a database writes it without merging (rule N17). */
   isPlainIn: ((db: Database) => boolean) | undefined;

@@ -14,7 +14,7 @@ type WriteTo<Table, Values> = {
   readonly table: Table;
   /** For `removeAll`, only the leading values. */
   readonly key: RowKey;
-  /** The option of a `patch` or `add`, unchecked. Only edition 3 reads it (rule N9). */
+  /** The option of a `patch` or `add`, unchecked (rule N9). */
   readonly ifMissing?: unknown;
   /** A reference has added this removal (rule N20). */
   readonly isCascaded?: boolean;

@@ -80,7 +80,7 @@ function parentRemovalIn(operation: string, writes: readonly MergedWrite[]): str
     ({ method, table }) => method.startsWith('remove') && table.referrers.length > 0,
   );
   if (removal === undefined) return null;
-  return `other rows refer to ${removal.table.name}, so a logged call cannot remove its rows: remove \`logs: 'call'\` from ${operation}, and give every replica edition 3`;
+  return `other rows refer to ${removal.table.name}, so a logged call cannot remove its rows: remove \`logs: 'call'\` from ${operation}`;
 }
 
 /** Skips the writing statements of `apply`, and rejects a later read, which would be wrong. */

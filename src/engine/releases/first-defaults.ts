@@ -19,7 +19,7 @@ function sourceOf(
 }
 
 export const keepFirstDefault = (column: ColumnDescription, stored: StoredColumn): string =>
-  `add \`firstDefaults: { ${column.name}: ${sourceOf(column, stored)} }\` to the table, so that older rows keep their value; that needs edition 3`;
+  `add \`firstDefaults: { ${column.name}: ${sourceOf(column, stored)} }\` to the table, so that older rows keep their value`;
 
 export const giveFirstDefault = (column: string): string =>
-  `in edition 3, \`firstDefaults: { ${column}: … }\` can give those rows a value instead`;
+  `\`firstDefaults: { ${column}: … }\` can give those rows a value instead`;

@@ -29,7 +29,7 @@ export function explainingMoves(
     if (moved === undefined) throw cause;
     throw new FatalError(
       `${cause.message}\n  No migration can move the rows of ${moved} to \`schema.forced\`: keep it in \`tables\`, ` +
-        "and give it `ordering: 'forced'` and `unique`, with `edition: 3`.",
+        "and give it `ordering: 'forced'` and `unique`.",
       { cause },
     );
   }

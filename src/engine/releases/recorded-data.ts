@@ -1,4 +1,4 @@
-/** Takes the data of edition 3 from one release to the next: their notes, and their forced tables (rules N4, N7, N17). */
+/** Takes the data from one release to the next: their notes, and their forced tables (rules N4, N7, N17). */
 
 import type { StateDatabase } from '../../platform/ports/database.js';
 import type { ForcedMigration } from '../../wire/forced-migration.js';

@@ -18,10 +18,6 @@ export const textsOf = (steps: ReadonlyMap<number, readonly string[]>): Migratio
     ]),
   );
 
-/** Builds with equal digests have the same hand-written tables, and the same identities (rule N4). */
-export const sqlDigestOf = (texts: MigrationTexts): string =>
-  digestOf(JSON.stringify(Object.entries(texts).filter(([, text]) => text !== ''))).slice(0, 12);
-
 const storedIn = (db: Database): MigrationTexts => (readNote(db, NOTE) ?? {}) as MigrationTexts;
 
 /** Notes the versions that a start has reached for the first time, and forgets those that it has undone. */

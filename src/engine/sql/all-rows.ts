@@ -11,7 +11,6 @@ interface Table {
   readonly columns: readonly string[];
   /** The primary key as terms of ORDER BY, such as `2 collate nocase desc`. Empty if there is no key. */
   readonly key: readonly string[];
-  readonly hasRowIds: boolean;
 }
 
 /** Orders each table by all its columns. Stored hashes of initial states depend on this order. */
@@ -27,17 +26,14 @@ export const allRowsOf = (schema: Schema): string[] =>
 export const allRowsByKeyOf = (schema: Schema): string[] =>
   createdTablesOf(schema)
     .map(tableOf)
-    .map(({ name, columns, key, hasRowIds }) => {
-      if (key.every((term, at) => term === columns[at])) return select(name, columns);
-      if (!hasRowIds) return select(name, key);
-      // In a table with row ids, many rows can have NULL as their key.
-      return select(name, [...key, ...columns.map((column) => `${column} collate binary`)]);
-    });
+    .map(({ name, columns, key }) =>
+      select(name, key.every((term, at) => term === columns[at]) ? columns : key),
+    );
 
 const select = (table: string, terms: readonly string[]): string =>
   `SELECT * FROM ${table} ORDER BY ${terms.join(', ')}`;
 
-function tableOf({ name, writtenName, columns, constraints, options }: CreatedTable): Table {
+function tableOf({ name, writtenName, columns, constraints }: CreatedTable): Table {
   const positionOf = (column: string | undefined): string =>
     String(columns.findIndex(([first]) => unquoted(first?.word) === unquoted(column)) + 1);
   const keyColumn = columns.find((column) => hasWord(column, 'primary'));
@@ -50,7 +46,6 @@ function tableOf({ name, writtenName, columns, constraints, options }: CreatedTa
       const [column, ...order] = ungrouped(term).filter((word) => word !== 'autoincrement');
       return [positionOf(column), ...order].join(' ');
     }),
-    hasRowIds: !hasWord(options, 'rowid'),
   };
 }
 

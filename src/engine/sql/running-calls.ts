@@ -34,14 +34,3 @@ export const [runAsWriter, runningWriter] = published<Caller>('runningWriter');
 
 /** A rule, a `check` or a scope's `allow`. */
 export const [runAsDecider, runningDecider] = published<Caller>('runningDecider');
-
-/** Service code that runs after a decider has returned. If it rejects, the verdict does not count. */
-export type Condition = () => Promise<void>;
-
-/** The host that holds each verdict back until its conditions are met. */
-export const [collectingConditions, conditionCollector] =
-  published<(condition: Condition) => void>('conditionCollector');
-
-/** For a test that admits no user. */
-export const ignoringConditions = <Result>(run: () => Result): Result =>
-  collectingConditions(() => {}, run);

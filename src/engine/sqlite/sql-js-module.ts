@@ -6,7 +6,6 @@ import { dirname } from 'node:path';
 import { compileFunction } from 'node:vm';
 import type { Database } from 'sql.js';
 import { assert } from '../../base/assert.js';
-import type { Edition } from '../../platform/ports/database.js';
 import type { PageFile } from './pages/page-file.js';
 import type { EditableFile } from './space/file-shrinker.js';
 import { type SqlJs, type SqlJsInit, startSqlJs } from './sql-js.js';
@@ -60,9 +59,9 @@ function compile(): NonNullable<typeof compiled> {
   };
 }
 
-export async function loadSqlJsModule(edition: Edition): Promise<SqlJsModule> {
+export async function loadSqlJsModule(hasExtensions = false): Promise<SqlJsModule> {
   compiled ??= compile();
-  return startSqlJs(compiled.newInit(), compiled.module, edition);
+  return startSqlJs(compiled.newInit(), compiled.module, hasExtensions);
 }
 
 /** Opens the database in `bytes` or in `pages`, and returns its file, which does not call the WebAssembly module. */

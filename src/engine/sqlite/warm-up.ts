@@ -10,7 +10,7 @@ const LONG_STATEMENT = `WITH RECURSIVE numbers (n) AS (SELECT 1 UNION ALL SELECT
 
 export async function warmUpSqlite(): Promise<void> {
   // All instances share their machine code, and this instance is garbage afterwards.
-  const { Database } = await loadSqlJsModule(2);
+  const { Database } = await loadSqlJsModule();
   const database = new Database();
   database.exec(LONG_STATEMENT);
   database.close();

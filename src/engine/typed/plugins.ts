@@ -25,7 +25,6 @@ import { assert } from '../../base/assert.js';
 interface Transformation {
   readonly written: OperationNode;
   readonly plugins: readonly KyselyPlugin[];
-  readonly queryId: QueryId;
 }
 
 /** By the statement or subquery that the plugins have produced. It exists only once a plugin is in use. */
@@ -50,7 +49,7 @@ export class RecordingExecutor extends DefaultQueryExecutor {
     if (plugins.length === 0) return written;
     // A plugin may return the node itself, which statements without that plugin share.
     const node = { ...super.transformQuery(written, id) };
-    (transformations ??= new WeakMap()).set(node, { written, plugins, queryId: id });
+    (transformations ??= new WeakMap()).set(node, { written, plugins });
     return node;
   }
 
@@ -115,7 +114,6 @@ const isOneOf = (plugin: KyselyPlugin, ...known: { prototype: KyselyPlugin }[]):
 
 /** The plugins of a statement that may change its rows. */
 export interface ResultPlugins {
-  readonly queryId: QueryId;
   readonly known: readonly KyselyPlugin[];
   readonly unknown: readonly KyselyPlugin[];
 }
@@ -131,7 +129,6 @@ export function resultPluginsOf(statement: OperationNode): ResultPlugins | undef
   );
   const known = all.filter((plugin) => isOneOf(plugin, CamelCasePlugin, ParseJSONResultsPlugin));
   return {
-    queryId: transformation.queryId,
     known,
     unknown: all.filter((plugin) => !known.includes(plugin)),
   };

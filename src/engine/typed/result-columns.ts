@@ -60,7 +60,7 @@ interface Source {
   readonly columns: Columns;
 }
 
-/** The steps in which `apply` and `seed` of earlier editions trace a column differently. */
+/** The steps in which `OtherDecoding` traces a column differently. */
 export interface Tracing {
   /** Whether the right side of this set operation supplies values. */
   readonly suppliesValues: (operator: string) => boolean;

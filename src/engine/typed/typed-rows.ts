@@ -18,22 +18,18 @@ export type Guarded = Database & Partial<Caller>;
 
 export type Read = (sql: string, parameters: readonly SqlValue[]) => Row[];
 
-/** Gives a statement its SQL and its rows. */
-export interface Decoder {
-  readonly corrected: (db: Guarded, compiled: Compiled) => Compiled;
-  readonly rows: (db: Guarded, compiled: Compiled, tables: TableColumns, read: Read) => Row[];
+export function corrected(compiled: Compiled): Compiled {
+  const { comparedWithNumbers = [], comparesJsonText = false } = compiled;
+  if (comparedWithNumbers.length === 0 && !comparesJsonText) return compiled;
+  return compiled.recompile?.(compiled.query) ?? compiled;
 }
 
-export const TYPED: Decoder = {
-  corrected(_, compiled) {
-    const { comparedWithNumbers = [], comparesJsonText = false } = compiled;
-    if (comparedWithNumbers.length === 0 && !comparesJsonText) return compiled;
-    return compiled.recompile?.(compiled.query) ?? compiled;
-  },
-  rows: typedRows,
-};
-
-function typedRows(db: Guarded, compiled: Compiled, tables: TableColumns, read: Read): Row[] {
+export function typedRows(
+  db: Guarded,
+  compiled: Compiled,
+  tables: TableColumns,
+  read: Read,
+): Row[] {
   const selected = resultColumnsOf(compiled.query, { tables });
   const renaming = renamingIn(compiled.query, selected, tables);
   if (renaming !== undefined) throw new InvariantError(renaming);

@@ -29,7 +29,6 @@ export interface Observer {
   /** The versions of this front end or of a member; null if they are unknown. */
   readonly versionsOf: (name: Name) => ProcessVersions | null;
   readonly watchdog?: Pick<Watchdog, 'whyOff'> | undefined;
-  readonly importedRelease?: string | null;
   /** The zone of this front end. */
   readonly zone?: string | null;
 }
@@ -164,13 +163,12 @@ function peersOf(member: Name, reports: Reports): Name[] {
 type FrontendDetails = Omit<ClusterStatus['frontends'][number], 'name' | 'address' | 'pid'>;
 
 function ownDetails(observer: Observer): FrontendDetails {
-  const { state, zone = null, versionsOf, watchdog, importedRelease = null } = observer;
+  const { state, zone = null, versionsOf, watchdog } = observer;
   const limitsOff = watchdog?.whyOff ?? null;
   return {
     zone,
     ...versionsOf(state.self.name),
     ...(limitsOff !== null && { limitsOff }),
-    ...(importedRelease !== null && { importedRelease }),
   };
 }
 

@@ -71,7 +71,7 @@ export class CodeLimits {
 
 /** Whether a front end runs code of this service for an update. */
 export const runsCodeFor = (service: Service, operation: string): boolean =>
-  !service.parsesPlainly(operation) || service.recording?.covers(operation) === true;
+  !service.parsesPlainly(operation) || service.recording.covers(operation);
 
 /** Returns a service that supervises each parse by itself, for lookups. */
 export function withLimitedSchemas(service: Service, limits: CodeLimits): Service {

@@ -31,7 +31,6 @@ import type { MemberAddress } from '../../wire/messages.js';
 import type { Address, FrontendFlags } from '../flags.js';
 import type { OperationMeter } from './metrics.js';
 import { EventLog } from '../shared/event-log.js';
-import { importedReleaseOf } from '../shared/imported-release.js';
 import { ChangeRelay } from './change-relay.js';
 import { ClientAccess } from './client-access.js';
 import { Callers } from './callers.js';
@@ -182,7 +181,6 @@ export function partsOf(components: FrontendComponents, init: FrontendInit, core
       versionsOf,
       zone,
       control,
-      importedRelease: importedReleaseOf(context.service),
     }),
   };
 }

@@ -24,6 +24,7 @@ import {
   writeInitialState,
 } from '../storage/initial-state.js';
 import { PACKAGE_ROOT } from '../../platform/package-root.js';
+import { markCurrent } from '../../engine/releases/unconverted-data.js';
 import { inDatabase, initialHashOf, Seeding } from './seeding.js';
 
 /** The folders of initial data that come with the program, by the service's name. */
@@ -156,7 +157,7 @@ async function isOfEarlierVersion(
 }
 
 const rowCounts = (state: InitialState): Promise<readonly string[]> =>
-  inDatabase(1, (database) => {
+  inDatabase((database) => {
     database.load(wholeOf(state.database));
     const tables = database.all<{ name: string }>(
       "SELECT name FROM sqlite_schema WHERE type = 'table' ORDER BY name",
@@ -188,8 +189,10 @@ async function readKept(service: Service, data: string): Promise<InitialState | 
 
 /** The hash that a stored state has under the current version of the service. */
 const hashNow = (service: Service, state: InitialState): Promise<string> =>
-  inDatabase(service.edition, (database) => {
+  inDatabase((database) => {
     database.load(wholeOf(state.database));
+    // An initial state holds no calls, so the rules of its time do not matter here.
+    markCurrent(database);
     service.bringForward(database);
     return initialHashOf(service, database);
   });
@@ -214,7 +217,6 @@ async function imported(
   const summary = new ImportSummary(files);
   const source = await importSourceOf(
     files,
-    service.edition,
     (sentence) => notices.add(sentence),
     summary,
     () => seeding.newSpool(),

@@ -45,7 +45,6 @@ import type {
 } from '../replica/lifecycle/components.js';
 import { ReplicaLifecycle } from '../replica/lifecycle/lifecycle.js';
 import { quotaFrom } from '../replica/state/quota.js';
-import { importWarnings } from '../shared/imported-release.js';
 import { Resources } from './replica-resources.js';
 
 /** Callbacks for a replica that stops by itself. */
@@ -54,6 +53,8 @@ export interface RunInit {
   readonly onHalt: (error: FatalError | HearsayError) => void;
   /** An operator removed this replica from its cluster: exit status 0. */
   readonly onRemoved: () => void;
+  /** Lets `hearsay upgrade` choose the replica's database and its peers. */
+  readonly adapt?: (components: LifecycleComponents) => LifecycleComponents;
 }
 
 /**
@@ -70,11 +71,7 @@ export async function runReplica(options: ReplicaOptions, init: RunInit): Promis
   );
   const { name, service, sinks, discovery, components, listen } = adapters;
   const { scheduler } = components;
-  for (const warning of [
-    ...importWarnings(service),
-    ...service.warnings,
-    ...(options.sqlWarnings ?? []),
-  ])
+  for (const warning of [...service.warnings, ...(options.sqlWarnings ?? [])])
     sinks.sink.say('warn', warning);
   const meter = options.metrics ? new ReplicaMeter(scheduler) : null;
   let stopAnnouncing = (): void => {};
@@ -96,7 +93,8 @@ export async function runReplica(options: ReplicaOptions, init: RunInit): Promis
   try {
     await resources.openFiles();
     const settings = await withHistoryLimits(options, (line) => sinks.sink.say('warn', line));
-    lifecycle = await ReplicaLifecycle.start(componentsOf(options, adapters, resources, meter), {
+    const usual = componentsOf(options, adapters, resources, meter);
+    lifecycle = await ReplicaLifecycle.start(init.adapt?.(usual) ?? usual, {
       ...settings,
       name,
       cluster: clusterWanted(options, discovery),
@@ -138,6 +136,7 @@ export async function runReplica(options: ReplicaOptions, init: RunInit): Promis
     address: running.address,
     isReady,
     settledPosition: () => running.driver?.settledPosition ?? null,
+    progress: () => running.driver?.progress ?? null,
     close: () => ending(running.drain()),
     kill: () => ending(running.kill()),
   };
@@ -220,12 +219,12 @@ const logBytesLimit = (): number =>
 
 /** Opens a member's state as `--state` asks. The code for pages is loaded only if it is used. */
 function stateStorage(
-  { state = 'memory', previousState, data, service: { edition } }: ReplicaOptions,
+  { state = 'memory', previousState, data }: ReplicaOptions,
   warn: (warning: string, topic?: 'service') => void,
 ): Pick<LifecycleComponents, 'openDatabase' | 'openFormerState'> {
   const warnings = new StatementWarnings(warn);
   const openInMemory = async () =>
-    warnings.observe(await openSqlDatabase({ edition, isInterruptible: true }));
+    warnings.observe(await openSqlDatabase({ isInterruptible: true }));
   if (data === null) return { openDatabase: openInMemory };
   const folderIn = ({ where }: ReplicaStorage): string => join(where, 'state');
   const places = () => import('../../engine/sqlite/pages/state-places.js');
@@ -234,11 +233,7 @@ function stateStorage(
       state === 'memory'
         ? openInMemory()
         : warnings.observe(
-            await (await places()).openStateIn(
-              state,
-              { folder: folderIn(storage), member },
-              edition,
-            ),
+            await (await places()).openStateIn(state, { folder: folderIn(storage), member }),
           ),
     async openFormerState(member, storage) {
       const folder = folderIn(storage);

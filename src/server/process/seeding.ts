@@ -43,7 +43,7 @@ export class Seeding {
   ): Promise<InitialState> {
     const service = this.#service;
     return this.#inDatabase(async (database) => {
-      new StatementWarnings((warning) => onNotice(warning)).observeMistakes(database);
+      new StatementWarnings((warning) => onNotice(warning)).observe(database);
       await fillTables(service, database, source, (done) => onProgress(done * SEED_SHARE));
       return {
         service: service.name,
@@ -100,19 +100,16 @@ export class Seeding {
   }
 
   async #inDatabase<Result>(use: Use<Result>): Promise<Result> {
-    const { edition } = this.#service;
-    if (this.#folder === null) return inDatabase(edition, use);
-    const { database, release } = await openScratchDatabase(edition, this.#folder);
+    if (this.#folder === null) return inDatabase(use);
+    const { database, release } = await openScratchDatabase(this.#folder);
     this.#releases.push(release);
     return closing(database, use);
   }
 }
 
 /** Opens a database in memory while `use` runs. */
-export const inDatabase = async <Result>(
-  edition: Service['edition'],
-  use: Use<Result>,
-): Promise<Result> => closing(await openSqlDatabase({ edition }), use);
+export const inDatabase = async <Result>(use: Use<Result>): Promise<Result> =>
+  closing(await openSqlDatabase(), use);
 
 async function closing<Result>(database: StateDatabase, use: Use<Result>): Promise<Result> {
   try {

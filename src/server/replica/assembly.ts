@@ -181,6 +181,7 @@ function connectPeers(
       zone: init.zone,
       arithmetic: components.arithmetic?.own,
       build: components.build,
+      upgrade: components.upgrade?.stage,
       address,
       starts: init.starts ?? [],
       signature: rollout.peers.own,

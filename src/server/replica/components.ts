@@ -1,7 +1,7 @@
 /** Components and settings of a replica's driver. */
 
 import type { Spool } from '../../base/byte-source.js';
-import { FatalError } from '../../base/errors.js';
+import { FatalError, type HearsayError } from '../../base/errors.js';
 import type { MemberId, Name, Origin } from '../../base/ids.js';
 import type { Random } from '../../base/random.js';
 import { replicasIn } from '../../log/membership.js';
@@ -43,6 +43,7 @@ import type { ServiceState } from './state/service-state.js';
 import type { LossNote } from './rejoin/loss-note.js';
 import type { FilesReport } from '../../wire/status.js';
 import type { DriverPart } from './parts.js';
+import type { UpgradeStage } from '../../wire/messages/hello.js';
 
 export interface ReplicaComponents {
   readonly scheduler: Scheduler;
@@ -77,6 +78,11 @@ export interface ReplicaComponents {
   readonly build?: ServiceBuild | undefined;
   /** Absent if the service has no file column. */
   readonly filesPart?: ((context: FilesContext) => FilesPart) | undefined;
+  /** Present in `hearsay upgrade`, whose replicas meet only each other (rule N5). */
+  readonly upgrade?: {
+    readonly stage: UpgradeStage;
+    readonly refusalOf: (hello: Hello) => HearsayError | null;
+  };
   /** Absent if metrics are off. */
   readonly meter?: ReplicaMeter;
 }

@@ -56,6 +56,8 @@ const SCHEMAS = {
     /** An older copy's origin, and its confirmed records. The original may have used the later positions (rule L5). */
     confirmed: count.optional(),
   }),
+  /** `hearsay upgrade` has replayed the logs. This holds up to the start with the number `boot` (rule N5). */
+  upgrade: z.object({ boot: z.int(), without: listOf(z.string()), isAlone: z.boolean() }),
   /** What this replica's rejoins have lost (rule L3). */
   'last-return': z.object({
     /** The time of the latest loss. */

@@ -13,6 +13,7 @@ import type { RecentFaults } from '../../platform/runtime/recent-faults.js';
 import type { Transport } from '../../platform/ports/transport.js';
 import type { Service } from '../../engine/service/define.js';
 import type { Address, FrontendFlags, ReplicaFlags } from '../flags.js';
+import type { MemberStep } from '../../replica/questions.js';
 
 /** The options that a command line cannot express. */
 interface ProcessOptions {
@@ -63,6 +64,14 @@ export interface FrontendOptions extends FrontendFlags, ProcessOptions {
   readonly control?: ControlProcess;
 }
 
+export interface ReplicaProgress {
+  /** No update can execute now. */
+  readonly isIdle: boolean;
+  /** The logs hold no further update. */
+  readonly isSettled: boolean;
+  readonly members: readonly MemberStep[];
+}
+
 /** A process that serves. */
 export interface Running {
   /** `HOST:PORT` as bound. */
@@ -71,6 +80,8 @@ export interface Running {
   isReady(): boolean;
   /** A replica's digest of the updates that it has executed. Null while its logs hold further updates. */
   settledPosition?(): string | null;
+  /** Null while no identity of a replica serves. */
+  progress?(): ReplicaProgress | null;
   /** The first step of a front end's `close`: stops accepting connections, and answers the open HTTP requests. */
   drain?(): Promise<void>;
   /** Stops serving, brings everything to disk, and lets go of it. */

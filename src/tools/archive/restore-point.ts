@@ -31,6 +31,12 @@ import { type Choice, RestoreCut } from './restore-cut.js';
 import { describeTime, isoTime, readPointInTime } from './point-in-time.js';
 import { ReplayReport } from './report.js';
 import { withoutMark } from '../../wire/random-mark.js';
+import { oneOf } from '../../platform/flags/values.js';
+import type { StateDatabase } from '../../platform/ports/database.js';
+import { afterRestore } from '../upgrade/advice.js';
+import { openOldArchive } from '../upgrade/old-archive.js';
+import { loadOldService, type OldService } from '../upgrade/old-service.js';
+import { oldEditionOf } from '../upgrade/old-state.js';
 
 export const POINT_FLAGS = {
   until: flag(
@@ -38,6 +44,11 @@ export const POINT_FLAGS = {
     "replay an archive's updates before this time, such as 14:04 or 2026-03-01T13:04Z (default: all)",
   ),
   leftOut: flag('--left-out FILE', 'write the updates that --until leaves out, as JSON lines'),
+  ranIn: flag(
+    '--ran-in',
+    'for an archive of edition 1: where the cluster kept its state',
+    oneOf(['memory', 'disk']),
+  ),
 };
 
 export interface WantedPoint extends Values<typeof POINT_FLAGS> {
@@ -70,8 +81,10 @@ export async function loadRestorePoint(
     until === undefined ? null : readPointInTime(until, '--until', surroundings.scheduler.wallMs());
   const archive = await openArchive(source, transfer);
   if (untilMs !== null) expectCovered(archive, untilMs);
-  const service = await serviceFor(archive, wanted.service);
-  return replayArchive(archive, service, untilMs, wanted, transfer);
+  const load = (): Promise<Service> => serviceFor(archive, wanted.service);
+  const edition = await oldEditionOf(archive.backup.header.service, archive.base.database);
+  const old = edition === null ? null : await loadOldService(load, edition);
+  return replayArchive(archive, old ?? { service: await load() }, untilMs, wanted, transfer);
 }
 
 function expectLeftOutFile(file: string, until: string | undefined): void {
@@ -108,13 +121,25 @@ async function serviceFor(archive: Archive, given: string | undefined): Promise<
 
 async function replayArchive(
   archive: Archive,
-  service: Service,
+  code: OldService | { readonly service: Service },
   untilMs: number | null,
-  { leftOut: leftOutFile, refill = false }: WantedPoint,
+  { leftOut: leftOutFile, refill = false, ranIn }: WantedPoint,
   transfer: DiskTransfer,
 ): Promise<RestorePoint> {
   const report = new ReplayReport();
-  const replay = await openReplay(archive, service, refill, report, transfer);
+  const { service } = code;
+  const openPages = (): Promise<StateDatabase> => openInPlace(archive, transfer);
+  const old =
+    'edition' in code ? await openOldArchive(code, archive.base.database, openPages, ranIn) : null;
+  const database = old?.database ?? (await openPages());
+  transfer.onEnd(() => database.close());
+  transfer.onEnd(shieldProcess());
+  const replay = await Replay.open({
+    ...{ service, database, state: archive.base.state, keepsSessions: refill },
+    watchdog: threadWatchdog(),
+    onDropped: (body, writes) => report.noteDropped(body, writes),
+    onDifference: (body, how) => report.noteDifference(body, how),
+  });
   const cut = new RestoreCut(untilMs ?? Number.POSITIVE_INFINITY);
   const leftOut = transfer.newSpool();
   const position = new TimestampBuilder(archive.base.state.valueTimestamp);
@@ -125,6 +150,7 @@ async function replayArchive(
     if (leftOutFile !== undefined) listLeftOut(choices, leftOut);
     await replay.execute(choices.filter(({ reason }) => reason === null));
   }
+  const corrections = old?.finish();
   if (leftOutFile !== undefined)
     await writing(leftOutFile, () => writeFileAtomically(leftOutFile, [leftOut]));
   const { state, image } = replay.snapshot();
@@ -143,13 +169,14 @@ async function replayArchive(
       ...report.droppedLines(),
       ...buildWarnings(archive, service, report),
       ...warnings,
+      ...(corrections === undefined ? [] : afterRestore(corrections)),
     ]
       .map(printable)
       .join('\n'),
   };
 }
 
-/** A call from before edition 3 has first run under an earlier build, whatever build the backup names (rule N5). */
+/** A call of an update that the service records has first run under an earlier build, whatever build the backup names. */
 function buildWarnings({ backup }: Archive, service: Service, { called }: ReplayReport): string[] {
   const { serviceBuild = service.codeDigest } = backup.header;
   const isOther = serviceBuild !== (service.codeDigest ?? serviceBuild);
@@ -173,24 +200,9 @@ async function mathWarnings(
 }
 
 /** Opens the backup's state in place, so that the state need not fit into memory. */
-async function openReplay(
-  { base }: Archive,
-  service: Service,
-  keepsSessions: boolean,
-  report: ReplayReport,
-  transfer: DiskTransfer,
-): Promise<Replay> {
+function openInPlace({ base }: Archive, transfer: DiskTransfer): Promise<StateDatabase> {
   const store = new ScratchStore(base.database, transfer.folder);
-  const options = { edition: service.edition, isInterruptible: true };
-  const database = await openPagedDatabase(store, UNSAVED_LIMITS, transfer.newSpool, options);
-  transfer.onEnd(() => database.close());
-  transfer.onEnd(shieldProcess());
-  return Replay.open({
-    ...{ service, database, state: base.state, keepsSessions },
-    watchdog: threadWatchdog(),
-    onDropped: (body, writes) => report.noteDropped(body, writes),
-    onDifference: (body, how) => report.noteDifference(body, how),
-  });
+  return openPagedDatabase(store, UNSAVED_LIMITS, transfer.newSpool, { isInterruptible: true });
 }
 
 function listLeftOut(choices: readonly Choice[], to: Spool): void {

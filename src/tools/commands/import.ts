@@ -91,10 +91,10 @@ function fillRunningCluster(
   surroundings: Surroundings,
 ): Promise<number> {
   const { folder: path, service, table, renames = [], decimal, dates, files, isDryRun } = options;
-  const tables = recording?.tables;
-  if (!tables?.size)
+  const tables = recording.tables;
+  if (tables.size === 0)
     throw usageError(
-      `a running cluster imports only into \`tables\` of edition 3, and ${name} has none: give --service FILE, or --data DIR for a new cluster`,
+      `a running cluster imports only into \`tables\`, and ${name} has none: give --service FILE, or --data DIR for a new cluster`,
     );
   const hasToken = Boolean(options.cluster.token ?? surroundings.environment['HEARSAY_TOKEN']);
   const { user = hasToken ? '' : DEFAULT_ADMINISTRATOR } = options;

@@ -26,7 +26,7 @@ export async function selectRows(
   selection: Selection,
   transfer: DiskTransfer,
 ): Promise<SelectedRows> {
-  const { database: copy, release } = await openScratchDatabase(2, transfer.folder);
+  const { database: copy, release } = await openScratchDatabase(transfer.folder);
   transfer.onEnd(release);
   try {
     const lines = await inDatabase(image, transfer.progressOf('selecting'), (state) =>

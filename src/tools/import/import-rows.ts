@@ -90,7 +90,7 @@ async function check(
   if (!isDryRun) await cluster.expectWritable();
   await cluster.expectTables(assignments.map(({ table }) => table));
 
-  const { database, release } = await openScratchDatabase(3, tmpdir());
+  const { database, release } = await openScratchDatabase(tmpdir());
   onEnd(() => database.close());
   onEnd(release);
   database.begin();

@@ -65,7 +65,7 @@ export class WorkloadNotes {
 
   onFinalState(db: Database): void {
     if (this.#allowsOrphans) return;
-    for (const reference of this.#service.recording?.references ?? []) {
+    for (const reference of this.#service.recording.references) {
       const found = this.#orphans.has(reference) ? null : describeOrphans(db, reference);
       if (found !== null) this.#orphans.set(reference, found);
     }

@@ -40,7 +40,7 @@ export class ProcessEnvironment implements Environment {
     noteFormatters();
     const databases = new Map<Service, Builds>();
     for (const service of services) {
-      const options = { edition: service.edition, isInterruptible: true };
+      const options = { isInterruptible: true };
       databases.set(service, [
         await openSqlDatabase(options),
         await openPagedDatabase(NO_STORE, undefined, undefined, options),

@@ -17,7 +17,6 @@ import type { RandomUpdate } from './convergence/kit.js';
 import type { ProcessEnvironment } from './environment.js';
 import { clearTimers } from './leftover-trap.js';
 import { endsWithin } from './time-limit.js';
-import { ignoringConditions } from '../../engine/sql/running-calls.js';
 
 /** The latest updates lend their callers and arguments to the queries. */
 const LENDERS = 24;
@@ -44,7 +43,7 @@ export class StatementMistakes {
 
   constructor(database: StateDatabase) {
     this.#database = database;
-    this.#observer.observeMistakes(database);
+    this.#observer.observe(database);
   }
 
   note(update: RandomUpdate): RandomUpdate {
@@ -68,9 +67,9 @@ export class StatementMistakes {
       restoreRealTime();
       environment.onInterrupted();
       // The garbage collector frees this database with its module.
-      database = await openSqlDatabase({ edition: service.edition, isInterruptible: true });
+      database = await openSqlDatabase({ isInterruptible: true });
       database.load(state);
-      this.#observer.observeMistakes(database);
+      this.#observer.observe(database);
     }
     if (given.scopes !== undefined) await this.#tryOnDevice(given, database);
   }
@@ -79,7 +78,7 @@ export class StatementMistakes {
   async #tryOnDevice(given: Service, database: StateDatabase): Promise<void> {
     const { ScopeMistakes } = await import('./scope-mistakes.js');
     const mistakes = new ScopeMistakes(given);
-    let sqlite = await loadSqlJsModule(given.edition);
+    let sqlite = await loadSqlJsModule();
     const onDevice: Service = {
       ...given,
       parse: (_kind, _query, args) => args as Arguments,
@@ -95,7 +94,7 @@ export class StatementMistakes {
         if (endsWithin(queryLimitMs(), () => answers(service, database, name, update), true))
           continue;
         restoreRealTime();
-        sqlite = await loadSqlJsModule(given.edition);
+        sqlite = await loadSqlJsModule();
         break;
       }
     }
@@ -117,9 +116,7 @@ function answers(
   try {
     const sample = sampleOf(service.schemaOf(query) ?? {}, args);
     const ask = () =>
-      ignoringConditions(() =>
-        service.query(database, query, service.parse('query', query, sample, user), user, claims),
-      );
+      service.query(database, query, service.parse('query', query, sample, user), user, claims);
     // The number may be a time. An array with an element for each second since then would be one step that nothing stops.
     if (hasGuessedNumber(sample)) atTime(GUESSED_NUMBER, query, ask);
     else ask();

@@ -93,7 +93,7 @@ async function load(build: ReaderBuild, isInMemory: boolean): Promise<Service> {
       send({ kind: 'dropped', operation, error: packThrown(error) }),
   };
   const service = withLoggedLeftovers(await loadBuild(build), sink, faults);
-  const database = await openView(new Uint8Array(), service.edition, isInMemory);
+  const database = await openView(new Uint8Array(), isInMemory);
   database.all(WARM_UP);
   database.close();
   return service;
@@ -110,7 +110,7 @@ async function run(service: Service, { calls, length, isInMemory }: JobMessage):
     return awaitingStorage(() => fetchRange(start, end));
   };
   const view = cachedView({ length, subarray }, cacheBytes);
-  const database = warnings.observe(await openView(view, service.edition, isInMemory));
+  const database = warnings.observe(await openView(view, isInMemory));
   await readView({ service, database, scheduler, watchdog, report }, calls);
 }
 

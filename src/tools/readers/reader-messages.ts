@@ -6,7 +6,7 @@ import { orElse } from '../../base/or-else.js';
 import { failureText } from '../../base/text/failure-text.js';
 import type { EventSink } from '../../platform/ports/event-sink.js';
 import type { ReaderEvent, ReaderJob } from '../../platform/ports/readers.js';
-import { declinedCall } from '../../server/replica/work/held-answers.js';
+import { declinedCall } from '../../server/replica/state/service-state.js';
 import { messageTooLarge } from '../../wire/codec.js';
 import { FrameReader } from '../../wire/frame.js';
 import { packWellFormed } from '../../wire/msgpack.js';

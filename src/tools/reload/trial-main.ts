@@ -11,7 +11,7 @@ import { examine } from '../service-file/examine.js';
 import type { TrialInput, Verdict } from './try-version.js';
 
 async function expectFit(service: Service, data: string, tables: Uint8Array): Promise<void> {
-  const database = await openSqlDatabase({ edition: service.edition });
+  const database = await openSqlDatabase();
   try {
     database.load(tables);
     // These tables are new, but the real data may have run an earlier version, and can then go back to it.

@@ -15,7 +15,7 @@ export interface Examination {
 
 /** Throws if SQLite cannot create the service's tables. */
 export async function examine(service: Service, compiled: CompiledService): Promise<Examination> {
-  const database = await openSqlDatabase({ edition: service.edition });
+  const database = await openSqlDatabase();
   try {
     service.createTables(database);
     return {

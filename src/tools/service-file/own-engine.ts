@@ -12,9 +12,6 @@ import { manifest, PACKAGE } from '../cli/package.js';
 
 export const HEARSAY = /^hearsay(?:$|\/(?!package\.json$))/;
 
-/** Of the four builds with version 0.1.0, two keep the writes of a refusing `apply`. Their logs need their own engine. */
-const OLDEST_REPLACED = '0.2.0';
-
 const compare = (one: string, other: string): number =>
   one.localeCompare(other, 'en', { numeric: true });
 
@@ -27,8 +24,7 @@ export const hasEarlierHearsay = (folder: string): boolean =>
   orElse(() => {
     const path = createRequire(join(folder, 'service.js')).resolve('hearsay/package.json');
     const { version } = JSON.parse(readFileSync(path, 'utf8')) as { version: string };
-    const isReplaced =
-      compare(version, OLDEST_REPLACED) >= 0 && compare(version, manifest().version) <= 0;
+    const isReplaced = compare(version, manifest().version) <= 0;
     return isReplaced && entryOf(dirname(path)) !== entryOf(PACKAGE);
   }, false);
 

@@ -13,7 +13,7 @@ import { runCommand } from '../../tools/cli/run-command.js';
 const SERVICE = `import { defineService } from 'hearsay';
   import { z } from 'zod';
   export default defineService({
-    name: 'decay', version: 1, edition: 2, queries: {},
+    name: 'decay', version: 1, queries: {},
     tables: { scores: { key: { id: z.string() }, columns: { score: z.number() } } },
     updates: { add: { about: 'Adds', anonymous: true, ordering: 'causal', args: z.object({}),
       apply: (db, _, { id }) => db.put('scores', { id, score: Math.exp(0) }) } },

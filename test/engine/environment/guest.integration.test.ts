@@ -14,7 +14,7 @@ const PRELUDE = `
   const { z } = await import('${import.meta.resolve('zod')}');
   const plain = { about: 'A sample', anonymous: true, args: z.object({}) };
   const serviceWith = (update, run = () => 'answer') => defineService({
-    name: 'desk', version: 1, edition: 2, tables: { notes: { key: { id: z.string() } } },
+    name: 'desk', version: 1, tables: { notes: { key: { id: z.string() } } },
     queries: { read: { ...plain, run } },
     updates: { open: { ...plain, ordering: 'causal', apply() {}, ...update } },
   });`;

@@ -22,7 +22,7 @@ const SERVICE = `import { draw } from './package.mjs';
   const sendMail = async (text) => { await null; throw text; };
   const plain = { about: 'A sample', anonymous: true, args: z.object({}) };
   export default defineService({
-    name: 'desk', version: 1, edition: 2,
+    name: 'desk', version: 1,
     tables: { notes: { key: { id: z.string() }, columns: { text: z.string() } } },
     seed: () => void sendMail('no mail from seed'),
     queries: { all: { ...plain, run: (db) => db.all('SELECT text FROM notes') } },

@@ -64,7 +64,7 @@ describe('what service code leaves behind', () => {
   before(() => void (unguard = guardOwnProcess()));
   after(() => unguard());
   beforeEach(async () => {
-    database = await openSqlDatabase({ edition: 2 });
+    database = await openSqlDatabase();
     sampleService('apply', () => {}).createTables(database);
   });
   afterEach(() => database.close());

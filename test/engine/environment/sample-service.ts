@@ -25,7 +25,7 @@ export function sampleService(part: Part, code: (db: Notes) => unknown): Service
   const args = z.object({}).refine(() => (at('schema'), true));
   const common = { about: 'A sample', anonymous: true, args };
   return defineService({
-    ...{ name: 'sample', version: 1, edition: 2, tables },
+    ...{ name: 'sample', version: 1, tables },
     schema: { causal: 'CREATE TABLE lines (text TEXT PRIMARY KEY) WITHOUT ROWID' },
     visibleState: ['SELECT text FROM lines ORDER BY text'],
     seed: (db) => void at('seed', db),

@@ -321,7 +321,7 @@ describe('the watchdog of a process', () => {
       import { statusTable } from '${urlOf('tools/lines/status-table.js')}';
       import { z } from '${import.meta.resolve('zod')}';
       const args = z.object({ id: z.string().default(() => crypto.randomUUID()) });
-      const service = defineService({ name: 'notes', version: 1, edition: 2, queries: {},
+      const service = defineService({ name: 'notes', version: 1, queries: {},
         tables: { notes: { key: { id: z.string() } } },
         updates: { add: { about: 'Adds', ordering: 'causal', args, apply: (db, row) => db.put('notes', row) } } });
       const cluster = await startCluster({ service, replicas: 1 });

@@ -13,7 +13,7 @@ const books = (value: z.ZodType | null, more: Partial<TableDefinition> = {}, ver
 
 describe('a column', () => {
   let database: SqlDatabase;
-  before(async () => void (database = await openSqlDatabase({ edition: 3 })));
+  before(async () => void (database = await openSqlDatabase()));
   after(() => database.close());
 
   const CHANGES: [before: z.ZodType, after: z.ZodType, given: unknown, rows: string][] = [

@@ -19,8 +19,7 @@ export const VOTES = defineTable({ ...COMMENTS, counters: ['likes'] });
 export const deskService = (
   changes: Changes = {},
   translate?: (write: Write) => Write[],
-): Service =>
-  tasksService({ edition: 2, tables: { votes: VOTES, comments: COMMENTS }, ...changes }, translate);
+): Service => tasksService({ tables: { votes: VOTES, comments: COMMENTS }, ...changes }, translate);
 
 /** In the order of the table. The JSON of one tenant or ticket begins like that of the next. */
 const KEYS = [

@@ -12,8 +12,8 @@ import { tillService } from './till.js';
 
 const states: ServiceState[] = [];
 
-async function openTill(version: 1 | 2 = 2) {
-  const { service, db } = await openService(tillService(version));
+async function openTill() {
+  const { service, db } = await openService(tillService());
   const state = new ServiceState(service, db, { tellFault() {} });
   states.push(state);
   const bodyOf = (operation: string, args: Arguments, physicalMs: number): UpdateBody =>
@@ -121,20 +121,8 @@ describe('a forced update that writes merged tables', function () {
       .that.equals(state.hash);
   });
 
-  it('fails in edition 1, as in earlier releases, and counts as a difference between the editions', async () => {
-    const [first, second] = [await openTill(1), await openTill(2)];
-    expect(first.pay(1, 'a', 30))
-      .to.have.property('message')
-      .that.includes('declare `edition: 2`');
-    expect([...first.rows('cards'), ...first.rows('sales')]).to.deep.equal([]);
-    for (const { state, bodyOf } of [first, second]) {
-      const body = bodyOf('pay', { id: 'a', total: 1 }, 2);
-      expect(state.editionDifferenceIn(body)).to.equal('a write to a merged table');
-    }
-  });
-
   it('cannot use SQL on them', async () => {
-    const open = await openService(tasksService({ edition: 2 }));
+    const open = await openService(tasksService());
     for (const sql of ['DELETE FROM tasks', 'SELECT done FROM tasks'])
       expect(() => open.update('sqlForced', { sql })).to.throw('the merged table tasks with SQL');
     const sql = 'SELECT * FROM hearsay_writes';
@@ -147,7 +135,7 @@ describe('a forced update that writes merged tables', function () {
       operation: random.pick(['write', 'writeForced']),
       args: { writes: randomWrites(random) },
     });
-    const service = tasksService({ edition: 2 });
+    const service = tasksService();
     await checkConvergence(service, { makeUpdate, histories: 10 });
     expect((await simulate(service, { makeUpdate }, { seeds: 1 })).updates).to.be.above(0);
   });

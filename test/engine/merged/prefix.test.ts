@@ -36,8 +36,8 @@ const withComments = (comments: TableDefinition, version = 1): Service =>
   deskService({ tables: { comments }, version, migrations: version === 1 ? {} : { 2: '' } });
 
 const ENGINES = {
-  'in memory': () => openSqlDatabase({ edition: 2 }),
-  'in pages': () => openPagedDatabase(new MemoryStore(), undefined, undefined, { edition: 2 }),
+  'in memory': () => openSqlDatabase(),
+  'in pages': () => openPagedDatabase(new MemoryStore()),
 };
 
 /** Renames a table, a column of the prefixes and a counter. */

@@ -30,7 +30,7 @@ interface Desk {
 function deskOf({ argument, column = argument, isKey, apply, update }: Desk): Service {
   const id = z.string();
   return defineService({
-    ...{ name: 'desk', version: 1, edition: 2, queries: {} },
+    ...{ name: 'desk', version: 1, queries: {} },
     tables: {
       tickets: isKey ? { key: { value: column, id } } : { key: { id }, columns: { value: column } },
     },

@@ -130,7 +130,7 @@ describe('a merged table', () => {
     expect(refusalOf([['remove', 'tasks', { id: 'missing' }]])).to.include('would add data');
   });
 
-  it('is closed to SQL in updates, and to forced updates of edition 1', async () => {
+  it('is closed to SQL in updates', async () => {
     const open = await openService(tasksService());
     for (const sql of [
       'DELETE FROM tasks',
@@ -138,9 +138,8 @@ describe('a merged table', () => {
       'SELECT done FROM tasks',
     ]) {
       expect(() => open.update('sql', { sql })).to.throw('the merged table tasks with SQL');
-      expect(() => open.update('sqlForced', { sql })).to.throw('in a forced update');
+      expect(() => open.update('sqlForced', { sql })).to.throw('the merged table tasks with SQL');
     }
-    expect(() => open.update('writeForced', { writes: [PUT] })).to.throw('declare `edition: 2`');
     expect(() => open.update('sql', { sql: 'DELETE FROM hearsay_writes' })).to.throw(
       'not a table of the service',
     );
@@ -231,7 +230,7 @@ describe('a merged table', () => {
   });
 
   it('is in the visible state, with all other tables by default', () => {
-    const forced = `CREATE TABLE pins (a DEFAULT ',', "check" DECIMAL(4, 2), /* , */ PRIMARY KEY (a, "check"))`;
+    const forced = `CREATE TABLE pins (a DEFAULT ',', "check" DECIMAL(4, 2), /* , */ PRIMARY KEY (a, "check")) WITHOUT ROWID`;
     const merged = ['tasks', 'notes'].map((table) => `SELECT * FROM "${table}" ORDER BY "id"`);
     expect(tasksService({ schema: { forced } }).visibleStatements).to.deep.equal([
       'SELECT * FROM pins ORDER BY 1, 2',

@@ -11,12 +11,11 @@ const SALE = z.object({ id: z.string() });
 /** How `pay` ends after it has written. */
 const ENDING = z.enum(['result', 'refusal', 'throw', 'bad row', 'bad result', 'overrun']);
 
-/** A gift card starts with 100. Version 1 has edition 1, and version 2 has edition 2. */
+/** A gift card starts with 100. */
 export const tillService = (version: 1 | 2 = 2): Service =>
   defineService({
     name: 'till',
     version,
-    edition: version,
     migrations: version === 2 ? { 2: '' } : {},
     tables: {
       sales: { key: SALE.shape, columns: { total: z.int() } },

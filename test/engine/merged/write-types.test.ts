@@ -34,7 +34,7 @@ function saveAny<Row extends Key>(db: Db, row: Row): void {
 }
 
 const service = defineService({
-  ...{ name: 'lists', edition: 3, tables },
+  ...{ name: 'lists', tables },
   scopes: { ofList: { by: ['list'], tables: ['tasks'], queries: [], allow: () => true } },
   queries: {},
   updates: {
@@ -90,14 +90,14 @@ const service = defineService({
 
 const misspelt = () => [
   defineService({
-    ...{ name: 'a', edition: 3, queries: {}, updates: {} },
+    ...{ name: 'a', queries: {}, updates: {} },
     tables: {
       // @ts-expect-error -- there is no table list
       tasks: { key: { id }, references: [{ columns: ['id'], table: 'list', onRemove: 'refuse' }] },
     },
   }),
   defineService({
-    ...{ name: 'a', edition: 3, queries: {}, updates: {} },
+    ...{ name: 'a', queries: {}, updates: {} },
     tables: {
       // @ts-expect-error -- there is no column up
       tasks: { key: { id }, references: [{ columns: ['up'], table: 'tasks', onRemove: 'refuse' }] },
@@ -107,7 +107,7 @@ const misspelt = () => [
 
 /** A program may declare its tables on a condition. */
 const conditional = (tables: NoTables | { tasks: { key: { id: typeof id } } }) =>
-  defineService({ name: 'a', edition: 3, tables, queries: {}, updates: {} });
+  defineService({ name: 'a', tables, queries: {}, updates: {} });
 
 function scopeNames<Known extends Operations>(
   store: Store<OperationsOf<typeof service>>,

@@ -19,7 +19,7 @@ const NEW = build(
 
 describe('a write to a dropped name', () => {
   it('is listed until it is discarded, and neither fails, repeats nor holds a sweep', async () => {
-    const replica = new Replica(await openSqlDatabase({ edition: 3 }), NEW);
+    const replica = new Replica(await openSqlDatabase(), NEW);
     const { engine, database } = replica;
     const sale = bodyOf(
       OLD,

@@ -11,7 +11,6 @@ export const runs = { lend: 0 };
 
 export const library = defineService({
   name: 'library',
-  edition: 3,
   tables: {
     books: { key: { book }, columns: { cents } },
     members: { ordering: 'forced', key: { id }, columns: { email }, unique: [['email']] },

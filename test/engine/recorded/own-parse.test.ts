@@ -16,7 +16,6 @@ function applied(shape: z.ZodRawShape, sent: Arguments, parsed: Arguments): Argu
   const { ownParse } = new UpdateBodies(
     defineService({
       name: 'shop',
-      edition: 3,
       tables: { unused: { key: { id: z.string() } } },
       authorize: () => undefined,
       queries: {},

@@ -22,7 +22,7 @@ const KEY = { hall: 1, seat: 1 };
 
 function forcedBuild(tables: TableDefinitions, ...migrations: string[]): Service {
   return defineService({
-    ...{ name: 'till', edition: 3, version: migrations.length + 1, tables, queries: {} },
+    ...{ name: 'till', version: migrations.length + 1, tables, queries: {} },
     migrations: Object.fromEntries(migrations.map((sql, at) => [at + 2, sql])),
     updates: {
       call: {
@@ -70,7 +70,7 @@ const anyWrite = fc
 describe('a table that was forced from the start', () => {
   let databases: [SqlDatabase, SqlDatabase, SqlDatabase];
   before(async () => {
-    const open = () => openSqlDatabase({ edition: 3 });
+    const open = () => openSqlDatabase();
     databases = [await open(), await open(), await open()];
   });
   after(() => databases.forEach((database) => database.close()));

@@ -8,7 +8,6 @@ import { defineService, type Service } from '../../../src/engine/service/define.
 import { Engine } from '../../../src/engine/engine.js';
 import type { MergedDatabase } from '../../../src/engine/merged/definition.js';
 import { expectFitting, recordCall } from '../../../src/engine/recorded/record-call.js';
-import type { Recording } from '../../../src/engine/service/recording.js';
 import { openSqlDatabase } from '../../../src/engine/sqlite/sql-database.js';
 import type { UpdateBody } from '../../../src/log/record.js';
 import type { StateDatabase } from '../../../src/platform/ports/database.js';
@@ -22,7 +21,7 @@ type Apply = (db: MergedDatabase<typeof TABLES>, args: Record<string, unknown>) 
 
 const build = (apply: Apply, more: object = {}): Service =>
   defineService({
-    ...{ name: 'till', version: 1, edition: 3, tables: TABLES, queries: {} },
+    ...{ name: 'till', version: 1, tables: TABLES, queries: {} },
     updates: { sell: { about: '', ordering: 'causal', args: z.object({}), apply } },
     ...more,
   });
@@ -42,7 +41,7 @@ const callOf = (n: number, physicalMs = n) => ({
 });
 
 const recorded = (service: Service, call = callOf(5), args = {}): UpdateBody =>
-  bodyFrom(call, args, recordCall(service.recording as Recording, call, args).writes);
+  bodyFrom(call, args, recordCall(service.recording, call, args).writes);
 
 const ordersOf = <Item>(items: readonly Item[]): Item[][] =>
   items.length === 0
@@ -53,7 +52,7 @@ describe('recorded writes', () => {
   let database: StateDatabase;
   let empty: Uint8Array;
   before(async () => {
-    database = await openSqlDatabase({ edition: 3 });
+    database = await openSqlDatabase();
     empty = database.export();
   });
   after(() => database.close());

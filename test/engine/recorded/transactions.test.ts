@@ -32,7 +32,7 @@ const args = z.object({ at: z.int() });
 const apply = (db: Db, { at }: { at: number }) => applies[at]?.(db) as null;
 
 const service = defineService({
-  ...{ name: 'club', edition: 3, tables: TABLES, queries: {} },
+  ...{ name: 'club', tables: TABLES, queries: {} },
   schema: {
     forced: 'CREATE TABLE seats (seat PRIMARY KEY) WITHOUT ROWID',
     causal: 'CREATE TABLE visits (at PRIMARY KEY) WITHOUT ROWID',
@@ -56,7 +56,7 @@ describe('a trial', () => {
   let engine: Engine;
   let n = 0;
   beforeEach(async () => {
-    database = await openSqlDatabase({ edition: 3 });
+    database = await openSqlDatabase();
     service.createTables(database);
     engine = new Engine({ service, database });
   });
@@ -201,7 +201,7 @@ describe('a trial', () => {
 
   it('refuses a logged call that writes a forced table, but executes a logged one if the table merges', () => {
     database.exec('DROP VIEW hearsay_plain_tables');
-    service.recording?.note(database);
+    service.recording.note(database);
     applies = [
       (db) => (
         db.run('INSERT INTO visits VALUES (1)'),
@@ -251,19 +251,18 @@ describe('a trial', () => {
 });
 
 describe('the definition of a forced table', () => {
-  for (const [fields, edition, words] of [
-    [{ unique: [['name']] }, 3, "give the table and its updates `ordering: 'forced'`"],
-    [{ ordering: 'forced' }, 2, 'needs `edition: 3`'],
-    [{ ordering: 'total' }, 3, "must be 'causal' or 'forced'"],
-    [{ ordering: 'forced', unique: ['name'] }, 3, 'must be lists of columns'],
-    [{ ordering: 'forced', unique: [['nmae']] }, 3, 'unknown column "nmae"'],
-    [{ ordering: 'forced', unique: [['name', 'name']] }, 3, 'name each column once'],
-  ] as [object, 2 | 3, string][]) {
-    it(`is rejected with ${JSON.stringify(fields)} in edition ${edition}`, () => {
+  for (const [fields, words] of [
+    [{ unique: [['name']] }, "give the table and its updates `ordering: 'forced'`"],
+    [{ ordering: 'total' }, "must be 'causal' or 'forced'"],
+    [{ ordering: 'forced', unique: ['name'] }, 'must be lists of columns'],
+    [{ ordering: 'forced', unique: [['nmae']] }, 'unknown column "nmae"'],
+    [{ ordering: 'forced', unique: [['name', 'name']] }, 'name each column once'],
+  ] as [object, string][]) {
+    it(`is rejected with ${JSON.stringify(fields)}`, () => {
       const tables = { users: { key, columns: { name: z.string() }, ...fields } };
-      expect(() =>
-        defineService({ name: 'club', edition, tables, queries: {}, updates: {} }),
-      ).to.throw(words);
+      expect(() => defineService({ name: 'club', tables, queries: {}, updates: {} })).to.throw(
+        words,
+      );
     });
   }
 });

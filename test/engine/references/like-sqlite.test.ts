@@ -116,10 +116,7 @@ describe('forced tables with references', function () {
   this.timeout(300_000);
 
   it("accept the updates that SQLite's foreign keys accept, and end with the same rows", async () => {
-    const [own, other] = [
-      await openSqlDatabase({ edition: 3 }),
-      await openSqlDatabase({ edition: 3 }),
-    ];
+    const [own, other] = [await openSqlDatabase(), await openSqlDatabase()];
     const seen = { done: 0, missingParent: 0, usedParent: 0, cascades: 0 };
     const updates = fc.array(fc.array(writes, { minLength: 1, maxLength: 4 }), {
       minLength: 40,

@@ -24,7 +24,7 @@ const apply = (db: object, { at }: { at: number }) => void applies[at]?.(db as D
 
 export const serviceOf = (tables: TableDefinitions, version = 1): Service =>
   defineService({
-    ...{ name: 'boards', edition: 3 as const, version, tables, queries: {} },
+    ...{ name: 'boards', version, tables, queries: {} },
     migrations: Object.fromEntries(Array.from({ length: version - 1 }, (_, at) => [at + 2, ''])),
     updates: {
       causal: { ordering: 'causal', args, apply },
@@ -57,7 +57,7 @@ export class OneReplica {
   }
 
   get #recording(): Recording {
-    return this.#engine.service.recording as Recording;
+    return this.#engine.service.recording;
   }
 
   #bodyOf(operation: string, each: Apply): UpdateBody {

@@ -50,7 +50,7 @@ describe('a reference', () => {
   let database: SqlDatabase;
   let replica: OneReplica;
   const service = serviceOf(TABLES);
-  before(async () => void (database = await openSqlDatabase({ edition: 3 })));
+  before(async () => void (database = await openSqlDatabase()));
   after(() => database.close());
   beforeEach(() => {
     replica = new OneReplica(database, service);
@@ -136,7 +136,7 @@ describe('a reference', () => {
   it('counts its orphans in slices', () => {
     database.exec(`WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n LIMIT 12000)
       INSERT INTO cards SELECT iif(i % 3, 'x', 'gone'), i, iif(i % 4, NULL, 'gone') FROM n`);
-    const found = (service.recording?.references ?? []).slice(0, 2).map((reference: Reference) => {
+    const found = service.recording.references.slice(0, 2).map((reference: Reference) => {
       const slices = countOrphans(database, reference);
       for (let pauses = 0; ; pauses++) {
         const { done, value } = slices.next();
@@ -151,7 +151,7 @@ describe('a reference', () => {
 
   it('fails a seed that leaves a row without its parent', () => {
     const seeded = defineService({
-      ...{ name: 'boards', edition: 3, tables: TABLES, queries: {}, updates: {} },
+      ...{ name: 'boards', tables: TABLES, queries: {}, updates: {} },
       seed(db) {
         for (const board of 'abc') db.put('cards', { board, card: 'c' });
         db.put('boards', { board: 'a' });
@@ -180,15 +180,4 @@ describe('a reference', () => {
       expect(() => serviceOf({ ...TABLES, links })).to.throw(words);
     });
   }
-
-  it('needs edition 3', () => {
-    const definition = {
-      name: 'boards',
-      edition: 2,
-      tables: TABLES,
-      queries: {},
-      updates: {},
-    } as const;
-    expect(() => defineService(definition)).to.throw('`references` of cards needs `edition: 3`');
-  });
 });

@@ -1,6 +1,7 @@
 /** Which statements of a migration wait for the forced log, and how its entry ends (rule N7). */
 
 import { expect } from 'chai';
+import { PROGRESS_NOTE } from '../../../src/engine/releases/forced/progress.js';
 import { defineService, type Service } from '../../../src/engine/service/define.js';
 import { progressIn } from '../../../src/engine/releases/forced/progress.js';
 import { openSqlDatabase } from '../../../src/engine/sqlite/sql-database.js';
@@ -11,7 +12,7 @@ const table = (name: string, more = ''): string =>
 
 const build = (forced: string, migrations: readonly string[] = [], more: object = {}): Service =>
   defineService({
-    ...{ name: 'stock', version: migrations.length + 1, edition: 3, queries: {}, updates: {} },
+    ...{ name: 'stock', version: migrations.length + 1, queries: {}, updates: {} },
     migrations: Object.fromEntries(migrations.map((sql, at) => [at + 2, sql])),
     schema: { forced, causal: table('notes') },
     ...more,
@@ -22,10 +23,10 @@ describe('the entry that migrates forced tables', () => {
   afterEach(() => database.close());
 
   async function begin(service = build(table('seats'))): Promise<void> {
-    const first = await openSqlDatabase({ edition: service.edition });
+    const first = await openSqlDatabase();
     service.createTables(first);
     first.exec('INSERT INTO seats VALUES (1, 5), (2, NULL), (3, NULL), (4, -1), (5, 5)');
-    database = await openSqlDatabase({ edition: 3, isInterruptible: true });
+    database = await openSqlDatabase({ isInterruptible: true });
     database.load(first.export());
     first.close();
   }
@@ -38,7 +39,7 @@ describe('the entry that migrates forced tables', () => {
   async function start(service: Service, logsIndexes = false) {
     service.bringForward(database, true, logsIndexes);
     await database.recovery?.prepare();
-    const recording = service.recording ?? expect.fail();
+    const recording = service.recording;
     const pending =
       recording.pendingMigration(database, logsIndexes) ?? expect.fail('nothing is pending');
     return {
@@ -129,12 +130,10 @@ describe('the entry that migrates forced tables', () => {
     ]);
   });
 
-  it('needs editionSince for data of edition 2 that skip versions', async () => {
-    await begin(build(table('seats'), [], { edition: 2 }));
-    const steps = ['UPDATE seats SET n = 7', '', 'UPDATE seats SET n = 8'];
-    expect(() => build(table('seats'), steps).bringForward(database, true)).to.throw(
-      'editionSince',
-    );
+  it('leaves out the migrations of converted data up to editionSince', async () => {
+    await begin();
+    database.exec(`DROP VIEW ${PROGRESS_NOTE}`);
+    const steps = ['UPDATE seats SET n = 6', 'UPDATE seats SET n = 7', 'UPDATE seats SET n = 8'];
     const { sql } = await start(build(table('seats'), steps, { editionSince: 3 }));
     expect([sql, database.get('SELECT n FROM seats')]).to.deep.equal([[steps[2]], { n: 7 }]);
   });

@@ -15,7 +15,7 @@ type Tables = Pick<ServiceInput<Schemas, Schemas>, 'schema'> & {
 
 const serviceOf = (tables: Tables, versions: object = {}): Service =>
   defineService({
-    ...{ name: 'shop', version: 1, edition: 2, queries: {}, updates: {} },
+    ...{ name: 'shop', version: 1, queries: {}, updates: {} },
     ...tables,
     ...versions,
   });
@@ -33,7 +33,7 @@ const UNIQUE = 'CREATE UNIQUE INDEX by_n ON a (n)';
 
 /** Migrates one row of `from`, and returns the rows or the error's message. */
 async function migrated(from: Tables, to: Service): Promise<unknown> {
-  const db = await openSqlDatabase({ edition: 2 });
+  const db = await openSqlDatabase();
   try {
     serviceOf(from).createTables(db);
     db.exec("INSERT INTO a (k, n) VALUES ('x', 7)");

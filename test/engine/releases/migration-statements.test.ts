@@ -54,10 +54,6 @@ const ACCEPTED: readonly string[] = [
   'WITH tasks AS (SELECT 1 AS n) UPDATE lists SET size = (SELECT n FROM tasks)',
   'CREATE INDEX by_title ON tasks (title); DROP INDEX hearsay_tasks_0',
   'CREATE VIEW v AS SELECT 1; UPDATE lists SET size = 2 WHERE 1 IN v; DROP VIEW v',
-  `CREATE TEMP TABLE a (m); CREATE TEMP TABLE b AS SELECT 1 AS n;
-   UPDATE lists SET size = (SELECT n FROM b); UPDATE seats SET size = (SELECT n FROM a, b)`,
-  `CREATE TABLE t AS SELECT * FROM lists; DROP TABLE t;
-   CREATE TABLE t AS SELECT * FROM seats; DROP TABLE t`,
 ];
 
 const ENGINES = { memory: openSqlDatabase, pages: () => openPagedDatabase(new MemoryStore()) };
@@ -139,7 +135,9 @@ for (const [engine, openDatabase] of Object.entries(ENGINES)) {
       skipping(
         "ALTER TABLE main.'tags' RENAME [a] TO b; ALTER TABLE tasks DROP 'due'; DROP TABLE main.Tags",
       );
-      db.exec('DROP TABLE notes; PRAGMA user_version = 1');
+      db.close();
+      await begin();
+      db.exec('DROP TABLE notes');
       expect(() => skipping('DELETE FROM notes')).to.throw('may only rename or drop');
     });
 

@@ -5,20 +5,9 @@ import { z } from 'zod';
 import { InvariantError } from '../../../src/base/assert.js';
 import { FatalError } from '../../../src/base/errors.js';
 import { SeededRandom } from '../../../src/base/random.js';
-import type { Schema } from '../../../src/engine/contract/contract.js';
 import { ConvergenceError, convergenceProperty } from '../../../src/tools/kit/convergence/kit.js';
 import { defineService, type Service } from '../../../src/engine/service/define.js';
-import { hungry } from '../../../src/services/hungry/hungry.js';
-import {
-  CAUSAL_SCHEMA as HUNGRY_CAUSAL,
-  FORCED_SCHEMA as HUNGRY_FORCED,
-} from '../../../src/services/hungry/schema.js';
-import { CAUSAL_SCHEMA } from '../../../src/services/kv/causal.js';
-import { FORCED_SCHEMA } from '../../../src/services/kv/forced.js';
-import { kv } from '../../../src/services/kv/kv.js';
-import { movies } from '../../../src/services/movies/movies.js';
-import { SCHEMA } from '../../../src/services/movies/schema.js';
-import { meaningOf, schemaHashOf, statementsIn } from '../../../src/engine/sql/schema.js';
+import { meaningOf, statementsIn } from '../../../src/engine/sql/schema.js';
 import { openSqlDatabase } from '../../../src/engine/sqlite/sql-database.js';
 import { guestsOne, guestsTwo, versionTwo } from '../guest-versions.js';
 import { openService } from '../support.js';
@@ -71,26 +60,6 @@ describe('the tables of a service', () => {
     );
     expect(statementsIn(` ${written};; -- nothing\n;${FACTS}`)).to.deep.equal([written, FACTS]);
   });
-
-  // Replicas and data of the first release know them by these.
-  const released: [Service, Schema, string][] = [
-    [kv, { causal: CAUSAL_SCHEMA, forced: FORCED_SCHEMA }, '53dc7dd3b981d8969b244226b1e1041a'],
-    [movies, { causal: SCHEMA }, 'c728bb55114d82953e74c58af6eacd36'],
-    [hungry, { causal: HUNGRY_CAUSAL, forced: HUNGRY_FORCED }, '04158155638f47231023c0a92847a9e5'],
-  ];
-  for (const [service, { causal = '', forced = '' }, hash] of released) {
-    it(`of ${service.name} keep their hash when their text is written anew`, () => {
-      const first =
-        service.version === 1
-          ? service.schemaHash
-          : schemaHashOf(service.name, 1, { causal, forced });
-      expect(first).to.equal(hash);
-      const spaced = { causal: causal.replaceAll(',\n', ' ,\n\n'), forced: `-- tables\n${forced}` };
-      expect(schemaHashOf(service.name, 1, spaced)).to.equal(hash);
-      const changed = { causal: causal.replace('TEXT', 'BLOB'), forced };
-      expect(schemaHashOf(service.name, 1, changed)).not.to.equal(hash);
-    });
-  }
 
   it('may be written anew, and have other indexes, over data that are there', async () => {
     const before = tables(1, `${FACTS}; CREATE INDEX facts_once ON facts (name)`);
@@ -175,7 +144,10 @@ describe('the tables of a service', () => {
   }
 
   it('refuse a step that makes forced tables of causal ones', async () => {
-    const schema = { causal: FACTS, forced: 'CREATE TABLE counts (facts INTEGER)' };
+    const schema = {
+      causal: FACTS,
+      forced: 'CREATE TABLE counts (facts INTEGER PRIMARY KEY) WITHOUT ROWID',
+    };
     const base = { name: 'sample', schema, visibleState: [], queries: {}, updates: {} };
     const mixing = { 2: 'INSERT INTO counts SELECT count(*) FROM facts' };
     const [from, to] = [
@@ -229,8 +201,8 @@ describe('the convergence kit on two versions', () => {
     ],
     [
       'an argument that the earlier version does not know',
-      versionTwo(`${ADDED}; ${KEPT}`, z.number().default(2)),
-      /^keep of guests is not the same in versions 1 and 2: \{"guest":"\w+"\} is read as \{"guest":"\w+","seats":2\}; make new arguments optional, without a default$/,
+      versionTwo(`${ADDED}; ${KEPT}`, z.number().optional(), { mood: z.int().default(2) }),
+      /^note of guests is not the same in versions 1 and 2: .* is read as .*"mood":2.*; make new arguments optional, without a default$/,
     ],
   ];
   for (const [what, service, message] of mistakes) {

@@ -26,7 +26,7 @@ const SALE = bodyOf(
 
 describe('a rollback', () => {
   let database: SqlDatabase;
-  before(async () => (database = await openSqlDatabase({ edition: 3 })));
+  before(async () => (database = await openSqlDatabase()));
   after(() => database.close());
 
   function rolledBack(): Replica {
@@ -130,7 +130,7 @@ describe('a rollback', () => {
 
   it('is refused to a build that the data have never fitted', () => {
     expect(() => new Replica(database, SECOND).start(FIRST)).to.throw(
-      'version 2 has created these data',
+      'version 2 has created or converted these data',
     );
     const other = build({ sales: sales({ cents: z.string() }) });
     expect(() => new Replica(database, FIRST).start(SECOND).start(other)).to.throw(

@@ -6,7 +6,6 @@ import { defineService, type Service } from '../../../src/engine/service/define.
 import { Engine } from '../../../src/engine/engine.js';
 import type { TableDefinitions } from '../../../src/engine/merged/definition.js';
 import { recordCall } from '../../../src/engine/recorded/record-call.js';
-import type { Recording } from '../../../src/engine/service/recording.js';
 import type { UpdateBody } from '../../../src/log/record.js';
 import type { StateDatabase } from '../../../src/platform/ports/database.js';
 import { bodyFrom } from '../../../src/wire/digest.js';
@@ -23,7 +22,7 @@ function apply(db: object, { writes }: { writes: Write[] }): void {
 /** The version follows from the number of migrations. */
 export const build = (tables: TableDefinitions, ...migrations: string[]): Service =>
   defineService({
-    ...{ name: 'till', edition: 3, version: migrations.length + 1, tables, queries: {} },
+    ...{ name: 'till', version: migrations.length + 1, tables, queries: {} },
     migrations: Object.fromEntries(migrations.map((sql, at) => [at + 2, sql])),
     updates: {
       write: { ordering: 'causal', args, apply },
@@ -41,7 +40,7 @@ export function bodyOf(service: Service | null, n: number, ...writes: Write[]): 
     user: 'ann',
     stamp: { physicalMs: n, logical: 0 },
   };
-  const text = service && recordCall(service.recording as Recording, call, { writes }).writes;
+  const text = service && recordCall(service.recording, call, { writes }).writes;
   return bodyFrom(call, { writes }, text ?? undefined);
 }
 

@@ -67,7 +67,7 @@ function writeOf(name: string, table: TableDefinition, { method, id, values, n }
 describe('a replica that changes its build at random', () => {
   for (const name of Object.keys(LAYOUTS[2] ?? {})) {
     it(`ends with the rows of the last build in stamp order, in the table ${name}`, async () => {
-      const database = await openSqlDatabase({ edition: 3 });
+      const database = await openSqlDatabase();
       const property = fc.property(fc.array(aStep, { minLength: 8, maxLength: 14 }), (drawn) => {
         const all = drawn.map((step) => {
           const author = LAYOUTS[step.author]?.[name] ? step.author : 1;

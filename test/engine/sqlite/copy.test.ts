@@ -29,8 +29,8 @@ function filled(db: StateDatabase): StateDatabase {
 
 describe('a copy of a database', () => {
   for (const [where, open] of [
-    ['in memory', () => openSqlDatabase({ edition: 2, isInterruptible: true })],
-    ['on pages', () => openPagedDatabase(new MemoryStore(), undefined, undefined, { edition: 2 })],
+    ['in memory', () => openSqlDatabase({ isInterruptible: true })],
+    ['on pages', () => openPagedDatabase(new MemoryStore())],
   ] as const) {
     it(`has the build and settings of its original, and none of its later writes (${where})`, async () => {
       const db = filled(await open());
@@ -105,7 +105,7 @@ describe('a view of a state in memory', () => {
   };
   for (const [name, change] of Object.entries(changes)) {
     it(`keeps its bytes through ${name}`, async () => {
-      const db = filled(await openSqlDatabase({ edition: 2, isInterruptible: true }));
+      const db = filled(await openSqlDatabase({ isInterruptible: true }));
       await db.recovery?.prepare();
       write(db, GROW);
       const view = db.fileView();

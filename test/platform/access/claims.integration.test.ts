@@ -164,7 +164,7 @@ describe('claims', () => {
 
   it('are judged once for all orders, on the dependencies of an update', async () => {
     const service = defineService({
-      ...{ name: 'club', version: 1, edition: 3 },
+      ...{ name: 'club', version: 1 },
       tables: { members: { key: { name: z.string() }, columns: { by: z.string() } } },
       authorize: (db, { kind, user }) =>
         kind === 'query' || user === 'ann' || db.get('SELECT 1 FROM members WHERE name = ?', [user])

@@ -38,7 +38,6 @@ const mirrorOf = (names: readonly string[]) =>
   defineService({
     name: 'mirror',
     version: 1,
-    edition: 3,
     tables: { notes: { key: { id: z.string() }, columns: { text: z.string() } } },
     claims: z.object(Object.fromEntries(names.map((name) => [name, z.json()]))),
     queries: {

@@ -23,7 +23,6 @@ import { drawSecret } from '../../../src/platform/access/shared-keys.js';
 const desk = defineService({
   name: 'desk',
   version: 1,
-  edition: 3,
   tables: { tickets: { key: { id: z.string() }, columns: { text: z.string() } } },
   queries: {
     find: {

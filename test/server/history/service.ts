@@ -8,7 +8,6 @@ const ITEM = z.object({ item: z.string() });
 export const shelf = defineService({
   name: 'shelf',
   version: 1,
-  edition: 3,
   tables: { items: { key: { item: z.string() }, columns: { count: z.int() } } },
   queries: {},
   updates: {

@@ -131,8 +131,7 @@ export class LifecycleWorld {
         ...{ scheduler, random, transport, storage, service: machine.service },
         keepConnected: (address, onConnection) =>
           keepConnected({ transport, address, scheduler, random, onConnection }),
-        openDatabase: async () =>
-          (machine.database = await openSqlDatabase({ edition: machine.service.edition })),
+        openDatabase: async () => (machine.database = await openSqlDatabase()),
         sink: {
           trace: ({ event }) => void events.push(event),
           say: (level, message) => {
@@ -155,7 +154,7 @@ export class LifecycleWorld {
         tuning: { ...DEFAULT_TUNING, logLimit: machine.logLimit, trace: true },
         initial: async () => {
           if (machine.initial !== null) return machine.initial;
-          const database = await openSqlDatabase({ edition: machine.service.edition });
+          const database = await openSqlDatabase();
           machine.service.createTables(database);
           const state = { stateHash: imported?.stateHash ?? 'empty', database: database.export() };
           return typeof given === 'string'

@@ -27,7 +27,7 @@ describe('the lifecycle of a replica', function () {
 
   before(async () => {
     // Loads what is slow once: no time passes in the world meanwhile.
-    (await openSqlDatabase({ edition: 3 })).close();
+    (await openSqlDatabase()).close();
   });
 
   beforeEach(() => {

@@ -34,7 +34,7 @@ function unreadable(part: 'groups' | 'snapshots'): Journal {
 describe('a replica whose disk cannot be read', () => {
   for (const part of ['groups', 'snapshots'] as const) {
     it(`does not start, and says why (${part})`, async () => {
-      const database = await openSqlDatabase({ edition: 3 });
+      const database = await openSqlDatabase();
       const error = await recoverReplica(unreadable(part), database, false).then(
         () => null,
         (reason: unknown) => reason,
@@ -85,14 +85,14 @@ async function saveSnapshot(
   valueTimestamp: VectorTimestamp,
   rest: Partial<SnapshotState> = {},
 ): Promise<void> {
-  const database = await openSqlDatabase({ edition: 3 });
+  const database = await openSqlDatabase();
   const bytes = encodeSnapshot({ ...EMPTY_SNAPSHOT, valueTimestamp, ...rest }, database.export());
   database.close();
   await new MemoryJournal(disk).saveSnapshot({ throughGroup, bytes });
 }
 
 async function recover(disk: MemoryDisk) {
-  const database = await openSqlDatabase({ edition: 3 });
+  const database = await openSqlDatabase();
   try {
     return await recoverReplica(new MemoryJournal(disk), database, false);
   } finally {
@@ -170,7 +170,7 @@ describe('a replica that comes back from its disk', () => {
       ...{ freeze: failed, view: failed },
       replace: () => expect.fail('the last copy of an update was overwritten'),
     };
-    const database = Object.assign(await openSqlDatabase({ edition: 3 }), { kept });
+    const database = Object.assign(await openSqlDatabase(), { kept });
     const error = await recoverReplica(new MemoryJournal(disk), database, false).catch(String);
     database.close();
     expect(error).to.contain('no other member to repair it from');

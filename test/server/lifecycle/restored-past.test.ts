@@ -13,7 +13,7 @@ describe('a cluster that begins with a backup', () => {
   let world: LifecycleWorld;
 
   // Later it takes no time: nothing in this world would go on meanwhile.
-  before(async () => (await openSqlDatabase({ edition: 3 })).close());
+  before(async () => (await openSqlDatabase()).close());
 
   beforeEach(() => {
     world = new LifecycleWorld();

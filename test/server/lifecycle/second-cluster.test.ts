@@ -24,7 +24,7 @@ describe('a founder without its disk', function () {
 
   before(async () => {
     // Loads what is slow once: no time passes in the world meanwhile.
-    (await openSqlDatabase({ edition: 3 })).close();
+    (await openSqlDatabase()).close();
   });
 
   beforeEach(async () => {
@@ -63,7 +63,7 @@ describe('a founder without its disk', function () {
 
   describe('with a restored backup', () => {
     beforeEach(async () => {
-      const database = await openSqlDatabase({ edition: 3 });
+      const database = await openSqlDatabase();
       kv.createTables(database);
       const restored = { clusterId: first, past: pastOf(EMPTY_SNAPSHOT) };
       founder.initial = { stateHash: 'backup', database: database.export(), restored };
@@ -186,7 +186,7 @@ describe('a founder that was retired from an earlier cluster', function () {
   this.timeout(60_000);
 
   it('goes on though a member comes back that has not heard of it', async () => {
-    (await openSqlDatabase({ edition: 3 })).close();
+    (await openSqlDatabase()).close();
     const world = new LifecycleWorld();
     const machines = ['rm-1', 'rm-2', 'rm-3', 'rm-4'].map((name) => world.machine(name));
     const [founder, second, third, away] = machines as [Machine, Machine, Machine, Machine];
@@ -219,7 +219,7 @@ describe('a founder whose name a cluster with given members has', function () {
   this.timeout(60_000);
 
   it('founds its own beside it, for nobody can join that one', async () => {
-    (await openSqlDatabase({ edition: 3 })).close();
+    (await openSqlDatabase()).close();
     const world = new LifecycleWorld();
     const given = world.machine('rm-1');
     const founder = world.machine('rm-2');

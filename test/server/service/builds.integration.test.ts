@@ -11,7 +11,7 @@ const SERVICE = `import { defineService } from 'hearsay';
   import { z } from 'zod';
   import { cents } from './price.js';
   export default defineService({
-    name: 'till', version: 1, edition: 3, queries: {},
+    name: 'till', version: 1, queries: {},
     tables: { sales: { key: { id: z.string() }, columns: { cents: z.int() } } },
     updates: { sell: { about: 'Sells', anonymous: true, ordering: 'causal', logs: 'call', args: z.object({}),
       apply: (db, _, { id }) => db.put('sales', { id, cents }) } },

@@ -18,7 +18,6 @@ const DUE = z.int().refine((ms) => ms > Date.now(), 'must be in the future');
 const service = defineService({
   name: 'till',
   version: 1,
-  edition: 3,
   tables: {
     sales: {
       key: { id: z.string() },

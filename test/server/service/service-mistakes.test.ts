@@ -36,7 +36,6 @@ const args = z.object({
 const service = defineService({
   name: 'sample',
   version: 1,
-  edition: 3,
   schema: {
     causal: 'CREATE TABLE causal (text TEXT PRIMARY KEY) WITHOUT ROWID',
     forced: 'CREATE TABLE forced (text TEXT PRIMARY KEY) WITHOUT ROWID',
@@ -80,7 +79,7 @@ describe('a replica with a mistaken service', () => {
   let logged: string[];
 
   beforeEach(async () => {
-    database = await openSqlDatabase({ edition: 3 });
+    database = await openSqlDatabase();
     service.createTables(database);
     logged = [];
     state = new ServiceState(service, database, {

@@ -10,7 +10,7 @@ describe('an upgrade of a service', function () {
   let world: LifecycleWorld;
 
   before(async () => {
-    (await openSqlDatabase({ edition: 3 })).close();
+    (await openSqlDatabase()).close();
   });
   beforeEach(() => {
     world = new LifecycleWorld();

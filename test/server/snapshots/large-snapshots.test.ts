@@ -67,7 +67,7 @@ describe('a cluster with a large state', function () {
     return joiner;
   }
 
-  before(async () => (await openSqlDatabase({ edition: 3 })).close());
+  before(async () => (await openSqlDatabase()).close());
 
   beforeEach(async () => {
     world = new LifecycleWorld();

@@ -126,7 +126,7 @@ describe('the initial state of an import', () => {
   it('stays the same for a later version of the service, whose tables are others', async () => {
     const titles = (version: number, columns = '', migrations = {}) =>
       defineService({
-        ...{ name: 'titles', version, edition: 3, migrations, queries: {}, updates: {} },
+        ...{ name: 'titles', version, migrations, queries: {}, updates: {} },
         schema: { causal: `CREATE TABLE titles (title TEXT PRIMARY KEY${columns}) WITHOUT ROWID` },
         visibleState: ['SELECT * FROM titles ORDER BY title'],
         seed(db, source) {

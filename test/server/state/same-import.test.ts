@@ -115,7 +115,7 @@ describe('a replica with --import', () => {
   })) {
     it(`returns without --import too, if ${what} begins with another state`, async () => {
       const service = defineService({
-        ...{ name: 'later', edition: 3, ...release },
+        ...{ name: 'later', ...release },
         ...{ tables: { rows: { key: { id: z.string() } } }, queries: {}, updates: {} },
       });
       const cluster = await listedWithoutThird('then', service);

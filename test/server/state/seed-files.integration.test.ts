@@ -15,7 +15,7 @@ import { prepareInitialState } from '../../../src/server/process/initial-state.j
 type Seed = (source: Required<Source>, put: (row: SqlRow) => void) => unknown;
 
 async function sqliteFile(sql: string): Promise<Uint8Array> {
-  const database = await openSqlDatabase({ edition: 3 });
+  const database = await openSqlDatabase();
   database.exec(sql);
   const bytes = database.export();
   database.close();
@@ -37,7 +37,7 @@ describe("a service's seed", () => {
   function outcomeOf(seed: Seed, from: string | null = ''): Promise<unknown> {
     let result: unknown;
     const service = defineService({
-      ...{ name: 'shop', version: 1, edition: 3, queries: {}, updates: {} },
+      ...{ name: 'shop', version: 1, queries: {}, updates: {} },
       tables: { items: { key: { id: z.string() }, columns: { price: z.int().min(0) } } },
       seed(db, source) {
         result = seed(source as Required<Source>, ({ id, price }) =>

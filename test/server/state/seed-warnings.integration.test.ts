@@ -36,7 +36,6 @@ describe('a seed', () => {
     writeFileSync(join(folder, 'people.csv'), `id,mail\n${csv}`);
     const service = defineService({
       name: 'club',
-      edition: 3,
       tables,
       seed: seed as never,
       queries: {},
@@ -113,7 +112,7 @@ describe('a seed', () => {
     const { state } = await run('1,a', large, join(folder, 'new/data'));
     expect(state.database.length).to.be.above(64 * 1024 * 1024);
     expect(state.stateHash).to.equal(inMemory.stateHash);
-    const database = await openSqlDatabase({ edition: 3 });
+    const database = await openSqlDatabase();
     database.load(wholeOf(state.database));
     expect(database.all('PRAGMA integrity_check')).to.deep.equal([{ integrity_check: 'ok' }]);
     expect(database.get('SELECT count(*) AS n FROM people')).to.deep.equal({ n: 600 });

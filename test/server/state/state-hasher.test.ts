@@ -22,7 +22,7 @@ describe('the hash of a state', () => {
     }) as unknown as UpdateBody;
 
   beforeEach(async () => {
-    database = await openSqlDatabase({ edition: 3 });
+    database = await openSqlDatabase();
     kv.createTables(database);
     state = new ServiceState(kv, database, { tellFault: () => {} });
     for (let n = 1; n <= ROWS; n++) state.apply(body(n));

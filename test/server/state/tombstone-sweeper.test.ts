@@ -7,7 +7,7 @@ import { openSqlDatabase } from '../../../src/engine/sqlite/sql-database.js';
 describe('a sweep of tombstones', () => {
   for (const service of [kv, movies]) {
     it(`reads no whole table of ${service.name}`, async () => {
-      const db = await openSqlDatabase({ edition: 3 });
+      const db = await openSqlDatabase();
       service.createTables(db);
       const plans: unknown[] = [];
       db.run = (sql, params) => plans.push(db.get(`EXPLAIN QUERY PLAN ${sql}`, params)?.['detail']);

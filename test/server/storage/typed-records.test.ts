@@ -37,7 +37,6 @@ describe('source.records', () => {
     const key = { name: z.string() };
     const service = defineService({
       name: 'shop',
-      edition: 3,
       tables: { items: { key, columns } },
       seed(db, source) {
         expect([...source.rows('items.csv')]).not.to.have.length(0);
@@ -50,7 +49,7 @@ describe('source.records', () => {
     const source = new TextSource(
       '\ufeffPrices;;;\r\nVEGAN; Unit Price ;Shelf;Name\r\nWAHR;1.234,50;7; Café \r\n;;;\r\n',
     );
-    const db = await openSqlDatabase({ edition: 3 });
+    const db = await openSqlDatabase();
     await fillTables(service, db, source, () => {});
     expect(db.all('SELECT * FROM items')).to.deep.equal([
       { name: 'Café', unitPrice: 1234.5, vegan: 1, note: 'none' },

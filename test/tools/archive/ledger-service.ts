@@ -13,7 +13,6 @@ export const ledgerOf = (version: 1 | 2, isFixed = false) =>
   defineService({
     name: 'ledger',
     version,
-    edition: 3,
     migrations: version === 1 ? {} : { 2: '' },
     schema: {
       forced: 'CREATE TABLE tickets (number INTEGER PRIMARY KEY, tag TEXT NOT NULL) WITHOUT ROWID',

@@ -31,12 +31,12 @@ describe('a replay', () => {
 
   /** Opens a replay on an empty backup of version 1. */
   async function open(service: Service, watchdog?: Watchdog) {
-    const first = await openSqlDatabase({ edition: service.edition });
+    const first = await openSqlDatabase();
     ledgerOf(1).createTables(first);
     store = new ScratchStore(first.export(), tmpdir());
     first.close();
     const limits = { dueBytes: DUE_BYTES, mostBytes: 4 * DUE_BYTES };
-    const options = { edition: service.edition, isInterruptible: true };
+    const options = { isInterruptible: true };
     database = await openPagedDatabase(store, limits, undefined, options);
     differences = [];
     const forced = { ...NO_FORCED, executed: 0, executedView: ZERO_BALLOT };

@@ -48,7 +48,7 @@ describe('hearsay export', () => {
     service: Service,
     updates: readonly (readonly [name: string, args: Readonly<Record<string, unknown>>])[],
   ): Promise<string> {
-    const database = await openSqlDatabase({ edition: 3 });
+    const database = await openSqlDatabase();
     database.load(wholeOf((await initial(service, null)).database));
     for (const [n, [name, args]] of updates.entries()) {
       const context = { user: '7', stamp: `00000000${n}`, id: `session-1:${n}` };
@@ -121,7 +121,7 @@ describe('hearsay export', () => {
     const stateHash = await made(kv, [['put', { key: 'a', value: '=1' }]]);
     const to = join(folder, 'kv.sqlite');
     await run(to, 'sqlite');
-    const database = await openSqlDatabase({ edition: 3 });
+    const database = await openSqlDatabase();
     database.load(readFileSync(to));
     expect(kv.stateHash(database)).to.equal(stateHash);
     database.close();

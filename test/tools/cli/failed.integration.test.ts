@@ -16,7 +16,6 @@ const boardWith = (onConflict: string): string => `
   export default defineService({
     name: 'board',
     version: 1,
-    edition: 3,
     schema: { causal: 'CREATE TABLE tasks (title TEXT PRIMARY KEY, votes INTEGER) WITHOUT ROWID' },
     visibleState: [LIST],
     queries: { tasks: { about: 'All tasks', anonymous: true, args: z.object({}), run: (db) => db.all(LIST) } },

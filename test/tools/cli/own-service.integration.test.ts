@@ -51,7 +51,7 @@ describe('a service of one’s own', () => {
       'changed.mjs',
       `import { defineService } from '${LIBRARY}';
        export default defineService({
-         name: 'tickets', version: 2, edition: 3, schema: { causal: 'CREATE TABLE a (b TEXT PRIMARY KEY) WITHOUT ROWID' },
+         name: 'tickets', version: 2, schema: { causal: 'CREATE TABLE a (b TEXT PRIMARY KEY) WITHOUT ROWID' },
          visibleState: ['SELECT b FROM a ORDER BY b'], queries: {}, updates: {},
        });`,
     );
@@ -142,11 +142,11 @@ describe('a service of one’s own', () => {
 
   const definition = (run: string): string => `import { defineService } from 'hearsay';
     import { z } from 'zod';
-    export default defineService({ name: 'anywhere', version: 1, edition: 3, tables: { a: { key: { b: z.string() } } },
+    export default defineService({ name: 'anywhere', version: 1, tables: { a: { key: { b: z.string() } } },
       queries: { q: { about: '', args: z.object({}), run: ${run} } }, updates: {} });`;
 
   async function answerOf(path: string): Promise<unknown> {
-    const [service, db] = [await loadService(path), await openSqlDatabase({ edition: 3 })];
+    const [service, db] = [await loadService(path), await openSqlDatabase()];
     try {
       return service.query(db, 'q', {}, 'ann');
     } finally {

@@ -14,7 +14,7 @@ import { z } from '${import.meta.resolve('zod')}';
 const NUMBERS = 'WITH RECURSIVE c (i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM c)';
 const query = (run) => ({ about: 'A query', args: z.object({}), run });
 export default defineService({
-  name: 'runaway', version: 1, edition: 3,
+  name: 'runaway', version: 1,
   tables: { notes: { key: { id: z.string() } } },
   queries: {
     count: query((db) => db.get('SELECT count(*) AS n FROM notes').n),

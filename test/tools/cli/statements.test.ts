@@ -16,7 +16,6 @@ import { z } from 'zod';
 const shop = defineService({
   name: 'shop',
   version: 1,
-  edition: 3,
   tables: { items: { key: { item: z.string() }, columns: { count: z.int() } } },
   queries: {},
   updates: {},

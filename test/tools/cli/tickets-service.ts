@@ -8,7 +8,6 @@ const SHOW = z.string().min(1).describe('the name of a show');
 export const tickets = defineService({
   name: 'tickets',
   version: 1,
-  edition: 3,
   schema: {
     forced: 'CREATE TABLE shows (show TEXT PRIMARY KEY, hall TEXT NOT NULL) WITHOUT ROWID',
   },

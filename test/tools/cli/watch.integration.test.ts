@@ -29,7 +29,7 @@ import { z } from 'zod';
 import { STEP } from './step.js';
 const plain = { about: '', anonymous: true, args: z.object({}) };
 export default defineService({
-  name: 'tally', edition: 3, ${header},
+  name: 'tally', ${header},
   claims: z.object({ role: z.string().default('none') }), tables: { causal: { key: { k: z.int() }, counters: ['n'] }${tables} },
   schema: { forced: 'CREATE TABLE forced (k INTEGER PRIMARY KEY, n INTEGER${columns}) WITHOUT ROWID' },
   queries: {

@@ -9,7 +9,6 @@ const OF_TENANT = { columns: ['tenant'], table: 'tenants', onRemove: 'cascade' }
 
 export const desk = defineService({
   name: 'desk',
-  edition: 3,
   tables: {
     tenants: { key: { tenant } },
     tickets: {

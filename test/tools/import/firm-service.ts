@@ -9,7 +9,6 @@ const refers = (column: string, table: string) =>
 
 export const firm = defineService({
   name: 'firm',
-  edition: 3,
   authorize: (_db, { user }) => (user === 'editor' ? undefined : refuse('closed')),
   tables: {
     people: {

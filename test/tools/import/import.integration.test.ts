@@ -51,7 +51,7 @@ describe('hearsay import into a running cluster', () => {
   }
 
   async function writeSqlite(name: string, sql: string): Promise<string> {
-    const db = await openSqlDatabase({ edition: 3 });
+    const db = await openSqlDatabase();
     db.exec(`PRAGMA page_size = 1024; VACUUM; ${sql}`);
     write(name, db.export());
     db.close();

@@ -112,7 +112,6 @@ export function randomTables(seed: number): { service: Service; rows: Record<str
   const drawn = fc.sample(table, { seed, numRuns: TABLES, unbiased: true });
   const service = defineService({
     name: 'random',
-    edition: 3,
     tables: named(
       'table',
       drawn.map(({ definition }) => definition),

@@ -56,7 +56,6 @@ function shop({ note = writeNote, sell }: Shop): Service {
   return defineService({
     name: 'shop',
     version: 1,
-    edition: 3,
     schema: {
       causal: 'CREATE TABLE notes (key INTEGER PRIMARY KEY, value, stamp) WITHOUT ROWID',
       forced: 'CREATE TABLE sold (key INTEGER PRIMARY KEY, value) WITHOUT ROWID',
@@ -94,7 +93,7 @@ describe('convergence kit, forced updates', function () {
   this.timeout(60_000);
   for (const seed of SEEDS) {
     it(`takes a service that is right, refusals included, seed ${seed}`, async () => {
-      const database = await openSqlDatabase({ edition: 3 });
+      const database = await openSqlDatabase();
       let refusals = 0;
       const service = shop({
         sell(db, value, context) {
@@ -216,7 +215,7 @@ describe('convergence kit, forced updates', function () {
   for (const [mistake, make, counterexample] of broken) {
     for (const seed of SEEDS) {
       it(`catches ${mistake}, seed ${seed}`, async () => {
-        const database = await openSqlDatabase({ edition: 3 });
+        const database = await openSqlDatabase();
         const run = () =>
           convergenceProperty(make(), { database, random: new SeededRandom(seed), makeUpdate });
         expect(run).to.throw(ConvergenceError, counterexample);

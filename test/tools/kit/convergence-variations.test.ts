@@ -23,13 +23,13 @@ function till(update: Partial<Update>, tables: TableDefinitions = {}): Service {
     apply: (db, args, { id }) => void db.run(INSERT, [id, JSON.stringify(args)]),
   };
   return defineService({
-    ...{ name: 'till', version: 1, edition: 3, queries: {}, tables },
+    ...{ name: 'till', version: 1, queries: {}, tables },
     schema: {
       causal: `CREATE TABLE sales (id TEXT PRIMARY KEY, note) WITHOUT ROWID;
         CREATE TABLE shelves (name TEXT PRIMARY KEY) WITHOUT ROWID`,
     },
     seed: (db) => void db.run("INSERT INTO shelves VALUES ('a'), ('b')"),
-    updates: { sell: { ...sell, ...update } as Update },
+    updates: { sell: { ...sell, ...update } },
   });
 }
 

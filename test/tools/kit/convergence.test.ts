@@ -17,7 +17,7 @@ import { smallSource } from '../../services/movies/small-data.js';
 describe('convergence kit', function () {
   this.timeout(60_000);
   it('movies converge', async () => {
-    const database = await openSqlDatabase({ edition: 3 });
+    const database = await openSqlDatabase();
     const summary = convergenceProperty(movies, {
       database,
       random: new SeededRandom(1),
@@ -30,7 +30,7 @@ describe('convergence kit', function () {
   });
 
   it('kv converges', async () => {
-    const database = await openSqlDatabase({ edition: 3 });
+    const database = await openSqlDatabase();
     const summary = convergenceProperty(kv, {
       database,
       random: new SeededRandom(1),
@@ -111,7 +111,7 @@ describe('convergence kit', function () {
   ];
   for (const [mistake, service, counterexample] of broken) {
     it(`catches ${mistake}`, async () => {
-      const database = await openSqlDatabase({ edition: 3 });
+      const database = await openSqlDatabase();
       const run = () =>
         convergenceProperty(service, {
           database,
@@ -137,7 +137,7 @@ describe('convergence kit, on forget', () => {
       [value === 0 ? null : value, stamp],
     );
   const runWith = async (sql: string): Promise<() => ConvergenceSummary> => {
-    const database = await openSqlDatabase({ edition: 3 });
+    const database = await openSqlDatabase();
     return () =>
       convergenceProperty(
         register(writeLast, (db, before) => db.run(sql, [before])),
@@ -177,7 +177,6 @@ function register(apply: Apply, forget?: (db: Database, before: string) => unkno
   return defineService({
     name: 'register',
     version: 1,
-    edition: 3,
     schema: {
       causal: 'CREATE TABLE register (key INTEGER PRIMARY KEY, value, stamp) WITHOUT ROWID',
     },

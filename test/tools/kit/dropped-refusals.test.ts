@@ -7,7 +7,6 @@ const args = z.object({ n: z.int() });
 
 const service = defineService({
   name: 'careless',
-  edition: 3,
   schema: { causal: 'CREATE TABLE rows (n INTEGER PRIMARY KEY) WITHOUT ROWID' },
   queries: {},
   updates: {

@@ -10,7 +10,7 @@ const PROGRAM = `
   import { checkConvergence } from '${urlOf('tools/kit/check-convergence.js')}';
   const query = (fields, run) => ({ about: 'Reads', args: z.object(fields), run });
   const service = defineService({
-    name: 'own', version: 1, edition: 3, limits: { applyMs: 600_000 },
+    name: 'own', version: 1, limits: { applyMs: 600_000 },
     tables: { sales: { key: { id: z.string() } } },
     updates: { sell: { about: 'Sells', ordering: 'causal', args: z.object({}), apply: (db) => db.put('sales', { id: 'a' }) } },
     queries: {

@@ -8,7 +8,7 @@ import { checkConvergence, simulate, type Workload } from '../../../src/testing.
 
 const text = z.string();
 const service = defineService({
-  ...{ name: 'flats', edition: 3 },
+  ...{ name: 'flats' },
   tables: {
     groups: { key: { group: text }, columns: { code: text } },
     expenses: {

@@ -29,7 +29,7 @@ const [ws, text] = [z.string(), z.string()];
 const predicted = { ordering: 'forced', predict: true } as const;
 
 const DIARY = defineService({
-  ...{ name: 'diary', version: 1, edition: 3 },
+  ...{ name: 'diary', version: 1 },
   tables: {
     periods: { key: { ws }, columns: { name: text } },
     entries: { key: { ws, name: text } },

@@ -29,7 +29,6 @@ const shop = ({
 }: Build = {}): Service =>
   defineService({
     name: 'shop',
-    edition: 3,
     ...header,
     tables: { items: { key: args.shape, counters: ['sold'] } },
     schema: { forced: 'CREATE TABLE bills (id TEXT PRIMARY KEY, cents INTEGER) WITHOUT ROWID' },

@@ -9,7 +9,7 @@ let caller = '';
 
 const serviceWith = (answer: (authors: string[]) => string[] | Refusal, argument = 'team') =>
   defineService({
-    ...{ name: 'posts', version: 1, edition: 3 as const },
+    ...{ name: 'posts', version: 1 },
     tables: { posts: { key: { team: z.string(), author: z.string() } } },
     authorize(_, { user, kind }) {
       caller = user;

@@ -44,7 +44,6 @@ const board = ({
   defineService({
     name: 'board',
     version: 1,
-    edition: 3,
     schema: {
       causal: 'CREATE TABLE notes (topic TEXT PRIMARY KEY, text, stamp) WITHOUT ROWID',
       forced: 'CREATE TABLE cakes (key INTEGER PRIMARY KEY, left) WITHOUT ROWID',

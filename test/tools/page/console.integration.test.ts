@@ -28,7 +28,7 @@ const { email, ...columns } = guest;
 const { tables, kysely, all } = withKysely({ tables: { guests: { key: { email }, columns } } });
 const plain = { about: MARKUP, args: z.object({}) };
 export default defineService({
-  name: 'party', version: 1, edition: 3,
+  name: 'party', version: 1,
   tables,
   schema: { forced: 'CREATE TABLE seats (n INTEGER PRIMARY KEY, "<img> ""a""" TEXT) WITHOUT ROWID' },
   seed(db) { for (let n = 1; n <= 1200; n++) db.run('INSERT INTO seats VALUES (?, ?)', [n, n === 77 ? MARKUP : 'seat 100' + n]); },

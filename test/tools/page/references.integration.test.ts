@@ -13,7 +13,7 @@ const sourceOf = (references: string): string => `import { defineService } from 
 import { z } from 'zod';
 const [board, list] = [z.string(), z.int()];
 export default defineService({
-  name: 'boards', edition: 3, queries: {}, updates: {},
+  name: 'boards', queries: {}, updates: {},
   tables: {
     cards: { key: { id: z.int() }, columns: { board, list: list.optional() }, references: [${references}] },
     lists: { key: { board, n: list }, columns: { title: z.string() } },

@@ -16,7 +16,7 @@ import {
 
 describe('a page of a table that is read in slices', () => {
   it('has the rows of a single statement', async () => {
-    const db = await openSqlDatabase({ edition: 3 });
+    const db = await openSqlDatabase();
     db.exec(
       'CREATE TABLE t ("order" TEXT, n INT, "a ""b" INT, PRIMARY KEY ("order", n)) WITHOUT ROWID',
     );
@@ -51,7 +51,7 @@ describe('a page of a table that is read in slices', () => {
 
 describe('the filters of a table', () => {
   it('ignore the case of any letter, know booleans, and combine', async () => {
-    const db = await openSqlDatabase({ edition: 3 });
+    const db = await openSqlDatabase();
     db.exec('CREATE TABLE t (n INTEGER PRIMARY KEY, name TEXT, paid BOOLEAN)');
     const names = ['Özil', 'O\u0308ZIL', 'Ozil', 'Οδυσσεύς', 'É[*]?', 'true', 'IŞIK'];
     for (const [n, name] of names.entries())

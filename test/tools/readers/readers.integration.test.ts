@@ -22,7 +22,7 @@ import { z } from 'zod';
 const query = (run) => ({ about: 'A query', args: z.object({ gate: z.string().optional() }), limits: { queryMs: 600_000, queryBytes: 2 ** 26 }, run });
 const count = (db) => db.get('SELECT count(*) AS n FROM sales').n;
 export default defineService({
-  name: 'shop', version: 1, edition: 3,
+  name: 'shop', version: 1,
   tables: { sales: { key: { id: z.int() }, columns: { note: z.string() } } },
   seed: (db) => db.run("${NUMBERS} INSERT INTO sales (id, note) SELECT i, printf('=%100d', i) FROM n LIMIT 12000"),
   authorize: (db, { user }) => (user === 'eve' ? refuse('not for eve') : undefined),

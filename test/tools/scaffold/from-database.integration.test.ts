@@ -36,7 +36,7 @@ describe('hearsay new --from', () => {
   const at = (name: string): string => join(folder, name);
 
   async function writeDatabase(name: string, sql: string): Promise<void> {
-    const database = await openSqlDatabase({ edition: 3 });
+    const database = await openSqlDatabase();
     database.exec(sql);
     writeFileSync(at(name), database.export());
     database.close();

@@ -125,7 +125,7 @@ import { z } from 'zod';
 ${forms.map(({ top = '' }) => top).join('\n')}
 const values = () => [${forms.map(({ value }) => value).join(', ')}];
 export default defineService({
-  name: 'forms', version: 1, edition: 3, updates: {},
+  name: 'forms', version: 1, updates: {},
   tables: { notes: { key: { id: z.string() } } },
   seed(db, source) {
     if (source.has?.('notes.csv') !== true) return;

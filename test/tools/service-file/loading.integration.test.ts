@@ -34,7 +34,7 @@ const watchedVersionOf = (file: string): Promise<CompiledService> =>
   });
 
 async function valuesOf(service: Service): Promise<unknown> {
-  const db = await openSqlDatabase({ edition: 3 });
+  const db = await openSqlDatabase();
   try {
     return service.query(db, 'values', {}, '');
   } finally {

@@ -15,7 +15,6 @@ const HEARD_MS = 5000;
 const service = defineService({
   name: 'shop',
   version: 1,
-  edition: 3,
   tables: { sales: { key: { id: z.int() }, columns: { atMs: z.number() } } },
   queries: {
     times: {

@@ -121,7 +121,6 @@ describe('an update that the service has lost', function () {
     defineService({
       name: 'shop',
       version,
-      edition: 3,
       migrations: Object.fromEntries([2, 3].slice(0, version - 1).map((each) => [each, ''])),
       schema: { causal: 'CREATE TABLE rows (id TEXT PRIMARY KEY) WITHOUT ROWID' },
       queries: {

@@ -14,7 +14,6 @@ const HEARD_MS = 5000;
 const service = defineService({
   name: 'shop',
   version: 1,
-  edition: 3,
   tables: { prices: { key: { item: z.string() }, columns: { price: z.int(), atMs: z.number() } } },
   queries: {
     price: {

@@ -36,7 +36,6 @@ function build(
       : undefined;
   const service = defineService({
     name: 'stock',
-    edition: 3,
     tables: { barred: { key: { id: z.string() } } },
     ...(guard === 'authorize' && {
       authorize: (db: never, { args }: { args: object }) => judge(db, args),

@@ -16,7 +16,6 @@ const BALANCE = 'SELECT cents FROM accounts WHERE id = 1';
 
 const bank = defineService({
   name: 'bank',
-  edition: 3,
   tables: {
     accounts: account,
     tellers: account,
@@ -73,7 +72,7 @@ describe('transactions at replicas that no client reads', function () {
       onSend: (messages: readonly Message[]) => (sent.push(...messages), true),
       onReceive: (messages: readonly Message[]) => !messages.some((each) => isLost(host, each)),
     });
-    const initial = await openSqlDatabase({ edition: 3 });
+    const initial = await openSqlDatabase();
     bank.createTables(initial);
     bank.seed(initial, { label: 'nothing', rows: () => [] }, () => {});
     world = new World(

@@ -12,7 +12,7 @@ const people = (more = ''): string =>
 
 const club = (forced: string, more: object = {}): Service =>
   defineService({
-    ...{ name: 'club', version: 1, edition: 3, schema: { forced } },
+    ...{ name: 'club', version: 1, schema: { forced } },
     tables: { visits: { key: { id: z.string() } } },
     queries: {
       all: { about: '', args: z.object({}), run: (db) => db.all('SELECT * FROM people') },

@@ -11,7 +11,7 @@ import { forSeeds, World } from '../world.js';
 const row = { id: z.int(), text: z.string() };
 
 const service = defineService({
-  ...{ name: 'notes', edition: 3 },
+  ...{ name: 'notes' },
   claims: z.object({}),
   authorize: () => undefined,
   tables: { notes: { key: { id: row.id }, columns: { text: row.text }, counters: ['views'] } },

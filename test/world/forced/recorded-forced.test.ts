@@ -13,7 +13,7 @@ describe('a recorded forced update', function () {
   let runs = 0;
 
   const shop = defineService({
-    ...{ name: 'shop', version: 1, edition: 3 },
+    ...{ name: 'shop', version: 1 },
     schema: { forced: 'CREATE TABLE seats (seat INTEGER PRIMARY KEY, code) WITHOUT ROWID' },
     tables: { totals: { key: { id: z.int() }, counters: ['sold'] } },
     queries: {

@@ -9,7 +9,6 @@ import { startWorld, type World } from '../world.js';
 /** Hand-written SQL without write times, so the last execution wins. */
 const service = defineService({
   name: 'notes',
-  edition: 3,
   schema: { causal: 'CREATE TABLE notes (id TEXT PRIMARY KEY, text TEXT) WITHOUT ROWID' },
   queries: {
     text: {

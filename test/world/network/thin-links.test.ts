@@ -14,7 +14,6 @@ const entry = z.object({ key: z.string(), value: z.string() });
 const notes = defineService({
   name: 'notes',
   version: 1,
-  edition: 3,
   tables: { notes: { key: { key: z.string() }, columns: { value: z.string() } } },
   schema: { forced: 'CREATE TABLE cards (key TEXT PRIMARY KEY, size INTEGER) WITHOUT ROWID' },
   queries: {

@@ -18,7 +18,6 @@ const ROWS = 200;
 const service = defineService({
   name: 'lists',
   version: 1,
-  edition: 3,
   tables: { items: { key: { owner: z.string(), id: z.int() }, columns: { title: z.string() } } },
   queries: {
     mine: {

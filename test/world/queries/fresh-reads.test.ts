@@ -13,7 +13,6 @@ let runs = 0;
 const service = defineService({
   name: 'rows',
   version: 1,
-  edition: 3,
   schema: { causal: 'CREATE TABLE rows (id TEXT PRIMARY KEY) WITHOUT ROWID' },
   visibleState: ['SELECT * FROM rows ORDER BY id'],
   queries: {

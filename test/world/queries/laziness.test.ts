@@ -16,7 +16,6 @@ const [about, ordering, anonymous] = ['A test', 'causal', true] as const;
 const service = defineService({
   name: 'rows',
   version: 1,
-  edition: 3,
   schema: { causal: 'CREATE TABLE rows (id TEXT PRIMARY KEY) WITHOUT ROWID' },
   visibleState: ['SELECT * FROM rows ORDER BY id'],
   queries: {

@@ -24,7 +24,6 @@ const ROWS = '(id TEXT PRIMARY KEY, owner TEXT) WITHOUT ROWID';
 const service = defineService({
   name: 'rows',
   version: 1,
-  edition: 3,
   schema: {
     causal: `CREATE TABLE a ${ROWS}; CREATE TABLE b ${ROWS}`,
     forced: `CREATE TABLE ordered ${ROWS}`,
@@ -153,7 +152,6 @@ describe('live queries', function () {
       defineService({
         name: 'rows',
         version,
-        edition: 3,
         migrations,
         schema: { causal: `CREATE TABLE ${name} ${ROWS}` },
         visibleState: [`SELECT * FROM ${name} ORDER BY id`],

@@ -28,7 +28,7 @@ const query = {
 
 const shop = (limits = {}) =>
   defineService({
-    ...{ name: 'shop', version: 1, edition: 3, limits },
+    ...{ name: 'shop', version: 1, limits },
     tables: { sales: { key: { id: z.string() } } },
     queries: { plain: query, report: { ...query, limits: { queryMs: 600_000 } } },
     updates: {

@@ -5,7 +5,7 @@ import { expect } from 'chai';
 import fc from 'fast-check';
 import { z } from 'zod';
 import { refuse } from '../../../src/base/refusal.js';
-import { upgradeService } from '../../../src/engine/compat/service.js';
+import { checkedService } from '../../../src/engine/service/own-release.js';
 import { defineQuery } from '../../../src/engine/contract/contract.js';
 import { defineService, type Service } from '../../../src/engine/service/define.js';
 import { startWorld } from '../world.js';
@@ -47,7 +47,7 @@ function pass(user: string, args: object = {}): true {
 
 const mail = (seeingCaller: object): Service =>
   defineService({
-    ...{ name: 'mail', version: 1, edition: 3 as const, ...seeingCaller },
+    ...{ name: 'mail', version: 1, ...seeingCaller },
     tables: {
       mail: { key: { folder: z.string(), n: z.int() } },
       rights: { key: { user: z.string(), folder: z.string() } },
@@ -93,10 +93,6 @@ const wrapped: Service = {
   ...plain,
   query: (...call) => pass(call[3], call[2]) && plain.query(...call),
 };
-/** `defineService` of 0.2.0 offered every run for sharing. */
-const released = Object.fromEntries(
-  Object.entries(wrapped).filter(([member]) => member !== 'sharing'),
-);
 
 const WITHOUT_ARGUMENTS = ['variable', 'asyncContext'];
 const SERVICES: [string, Service, string[]][] = [
@@ -111,8 +107,7 @@ const SERVICES: [string, Service, string[]][] = [
     mail({ claims: z.object({ name: z.string().refine((name) => pass(name)) }) }),
     WITHOUT_ARGUMENTS,
   ],
-  ['a wrapper', upgradeService(wrapped), Object.keys(WAYS)],
-  ['a service of 0.2.0', upgradeService(released as never), Object.keys(WAYS)],
+  ['a wrapper', checkedService(wrapped), Object.keys(WAYS)],
 ];
 
 /** No two users have the same rights. */

@@ -28,7 +28,6 @@ const textsOf = (db: Database, owner: unknown): string[] => {
 const notes = defineService({
   name: 'notes',
   version: 1,
-  edition: 3,
   tables: {
     notes: { key: { owner: z.string(), text: z.string() } },
     banned: { key: { name: z.string() } },
@@ -234,7 +233,7 @@ describe('the watches of different users', function () {
 
 describe('a shared run', () => {
   it('ends with a write in the same turn', async () => {
-    const database = await openSqlDatabase({ edition: 3 });
+    const database = await openSqlDatabase();
     notes.createTables(database);
     const state = new ServiceState(notes, database, { tellFault() {} });
     const caller = { claims: '{"team":"a"}' };

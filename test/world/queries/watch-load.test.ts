@@ -16,7 +16,6 @@ const count = (db: Database): number => db.all('SELECT id FROM rows').length;
 const service = defineService({
   name: 'load',
   version: 1,
-  edition: 3,
   tables: { rows: { key: { id: z.string() } } },
   queries: {
     slow: {

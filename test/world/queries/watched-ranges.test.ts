@@ -19,7 +19,6 @@ const task = list.extend({ id: z.int() });
 const service = defineService({
   name: 'tasks',
   version: 1,
-  edition: 3,
   tables: {
     tasks: {
       key: { id: z.int() },

@@ -34,7 +34,7 @@ function till(column?: string): Service {
     apply: (db: unknown, row: object) => apply(db as Writer, row),
   });
   return defineService({
-    ...{ name: 'till', edition: 3, version: isNew ? 2 : 1, migrations: isNew ? { 2: '' } : {} },
+    ...{ name: 'till', version: isNew ? 2 : 1, migrations: isNew ? { 2: '' } : {} },
     tables: {
       sales: { key: { ws, id }, columns: isNew ? { [column]: id.default(0) } : {} },
       ...(isNew && { cards }),
@@ -161,7 +161,7 @@ describe('an additive release', function () {
 describe('a new index of a forced table', () => {
   const indexed = (index: string, hint = index && `INDEXED BY ${index}`): Service =>
     defineService({
-      ...{ name: 'seats', edition: 3 },
+      ...{ name: 'seats' },
       schema: {
         forced: `CREATE TABLE seats (id INT PRIMARY KEY, n INT) WITHOUT ROWID; ${index && `CREATE INDEX ${index} ON seats (n)`}`,
       },

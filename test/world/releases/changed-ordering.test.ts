@@ -11,7 +11,7 @@ type Kind = 'causal' | 'forced' | 'call';
 
 const stock = (kind: Kind, version = 1): Service =>
   defineService({
-    ...{ name: 'stock', edition: 3, version, migrations: version === 2 ? { 2: '' } : {} },
+    ...{ name: 'stock', version, migrations: version === 2 ? { 2: '' } : {} },
     tables: { stock: { key: { item: z.string() }, counters: ['count'] } },
     queries: {},
     updates: {

@@ -30,7 +30,7 @@ describe('a client connects to a service with', () => {
   })) {
     it(what, async () => {
       const service = defineService({
-        ...{ name: 'wide', version: 1, edition: 3, updates: {} },
+        ...{ name: 'wide', version: 1, updates: {} },
         tables: { items: { key: { id: z.string() }, columns: { n: z.int() } } },
         queries,
       });

@@ -35,7 +35,7 @@ const till = ({
   hasCheck = true,
 }: Build): Service =>
   defineService({
-    ...{ name: 'till', version, edition: 3, migrations: version === 2 ? { 2: '' } : {} },
+    ...{ name: 'till', version, migrations: version === 2 ? { 2: '' } : {} },
     tables: {
       totals: {
         key: { item: z.string() },

@@ -15,7 +15,7 @@ function notes(name: 'title' | 'text', words: z.ZodType = z.string().trim()): Se
   const apply = (db: object, args: Record<string, unknown>, { id }: { id: string }) =>
     (db as { put(table: string, row: object): void }).put('notes', { id, words: args[name] });
   return defineService({
-    ...{ name: 'notes', edition: 3 as const },
+    ...{ name: 'notes' },
     tables: { notes: { key: { id: z.string() }, columns: { words: z.string() } } },
     authorize: (_, { args }) =>
       (args as Record<string, unknown>)[name] === 'spam' ? refuse('no spam') : undefined,

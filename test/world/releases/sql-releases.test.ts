@@ -13,7 +13,6 @@ const bank = ({ factor = 1, index = '', migration = null as string | null }): Se
   defineService({
     ...{
       name: 'bank',
-      edition: 3,
       ...(migration !== null && { version: 2, migrations: { 2: migration } }),
     },
     schema: {

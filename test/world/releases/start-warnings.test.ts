@@ -60,7 +60,7 @@ describe('a start', () => {
       { table = 'people', column = 'settings', sql = null as string | null } = {},
     ): Service =>
       defineService({
-        ...{ name: 'people', edition: 3, queries: {}, version: sql === null ? 1 : 2 },
+        ...{ name: 'people', queries: {}, version: sql === null ? 1 : 2 },
         migrations: sql === null ? {} : { 2: sql },
         tables: { [table]: { key: { user: z.string() }, columns: { [column]: schema } } },
         updates: {
@@ -205,7 +205,7 @@ describe('a start', () => {
       `CREATE TABLE ${name} (${columns}) WITHOUT ROWID;`;
     const service = (causal: string, sql?: string): Service =>
       defineService({
-        ...{ name: 'people', edition: 3, schema: { causal }, queries: {}, updates: {} },
+        ...{ name: 'people', schema: { causal }, queries: {}, updates: {} },
         ...(sql === undefined ? { version: 1 } : { version: 2, migrations: { 2: sql } }),
       });
     const rebuilt = (columns: string): Service =>

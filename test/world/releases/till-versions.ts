@@ -24,7 +24,6 @@ function till(version: number, isExtended: boolean): Service {
   } as const;
   return defineService({
     name: 'till',
-    edition: 3,
     version,
     migrations: version > 1 ? { 2: '' } : {},
     schema: {

@@ -16,7 +16,7 @@ export function build(version: number, tables: TableDefinitions, sql = ''): Serv
     return null;
   };
   return defineService({
-    ...{ name: 'shop', edition: 3, version, tables, queries: {} },
+    ...{ name: 'shop', version, tables, queries: {} },
     migrations: Object.fromEntries(
       Array.from({ length: version - 1 }, (_, at) => [at + 2, at + 2 === version ? sql : '']),
     ),

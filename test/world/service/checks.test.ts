@@ -13,7 +13,6 @@ const LIST = 'SELECT title FROM tasks ORDER BY title';
 const board = defineService({
   name: 'board',
   version: 1,
-  edition: 3,
   schema: {
     causal: 'CREATE TABLE tasks (title TEXT PRIMARY KEY) WITHOUT ROWID',
     forced: 'CREATE TABLE pings (n INTEGER PRIMARY KEY) WITHOUT ROWID',

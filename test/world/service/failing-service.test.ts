@@ -27,7 +27,6 @@ function write(db: Database, table: string, text: string): null {
 const NOTES = defineService({
   name: 'notes',
   version: 1,
-  edition: 3,
   schema: {
     causal: 'CREATE TABLE notes (text TEXT PRIMARY KEY, runs INTEGER) STRICT, WITHOUT ROWID',
     forced: 'CREATE TABLE pins (text TEXT PRIMARY KEY, runs INTEGER) STRICT, WITHOUT ROWID',

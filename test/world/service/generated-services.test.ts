@@ -192,7 +192,6 @@ function serviceOf(plan: Plan): Service {
   return defineService({
     name: 'generated',
     version: 1,
-    edition: 3,
     schema: { causal: schemaOf('causal'), forced: schemaOf('forced') },
     tables: {
       items: {
@@ -308,7 +307,7 @@ function commonRows(world: World, service: Service, acknowledged: readonly numbe
 async function exercise(service: Service, plan: Plan, calls: readonly Call[], seed: number) {
   const world = new World(
     { seed, service, replicas: REPLICAS.length, frontends: 2 },
-    { openDatabase: () => openSqlDatabase({ edition: 3 }), settled },
+    { openDatabase: () => openSqlDatabase(), settled },
   );
   // Lookups and checks read the machine's clock, which must agree with the simulated one.
   const { now } = Date;

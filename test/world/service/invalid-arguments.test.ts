@@ -11,7 +11,6 @@ const causal = { about: 'Does nothing', ordering: 'causal', args, apply: () => {
 const service = defineService({
   name: 'mail',
   version: 1,
-  edition: 3,
   tables: { sent: { key: { id: z.string() } } },
   queries: { find: { about: 'Finds nothing', args, run: () => null } },
   updates: {

@@ -45,7 +45,6 @@ const update = <Ordering extends 'causal' | 'forced'>(ordering: Ordering) => ({
 const JOBS = defineService({
   name: 'jobs',
   version: 1,
-  edition: 3,
   schema: {
     causal: 'CREATE TABLE causal (job TEXT PRIMARY KEY, n INTEGER) WITHOUT ROWID',
     forced: 'CREATE TABLE forced (job TEXT PRIMARY KEY, n INTEGER) WITHOUT ROWID',

@@ -20,7 +20,6 @@ let lookups = 0;
 const open = defineService({
   name: 'club',
   version: 1,
-  edition: 3,
   tables: { notes: { key: { name: z.string() } }, banned: { key: { name: z.string() } } },
   queries: {
     notes: {
@@ -210,7 +209,7 @@ describe("a service's permissions", () => {
     });
 
     it('fail closed in an earlier release, which passes no claims', async () => {
-      const db = await openSqlDatabase({ edition: 3 });
+      const db = await openSqlDatabase();
       guarded.createTables(db);
       expect(() => guarded.query(db, 'notes', {}, 'ann')).to.throw(/passes no claims/);
       expect(() => guarded.check(db, 'note', { name: 'a' }, 'ann')).to.throw(/passes no claims/);

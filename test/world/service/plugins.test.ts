@@ -36,7 +36,6 @@ describe('typed statements', function () {
     const booking = defineService({
       name: 'seats',
       version: 1,
-      edition: 3,
       schema: typed.schema,
       queries: {},
       updates,

@@ -41,7 +41,6 @@ const serviceWith = (fields: Partial<ServiceInput<Schemas, Schemas>> = {}): Serv
   defineService({
     name: 'jobs',
     version: 1,
-    edition: 3,
     schema: { causal: 'CREATE TABLE done (ms INTEGER PRIMARY KEY) WITHOUT ROWID' },
     queries: { ask: query },
     updates: { write: update },

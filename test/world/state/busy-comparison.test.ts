@@ -17,7 +17,6 @@ let draws = 0;
 const TILL = defineService({
   name: 'till',
   version: 1,
-  edition: 3,
   schema: {
     causal: 'CREATE TABLE sums (item TEXT PRIMARY KEY, sum INTEGER) STRICT, WITHOUT ROWID',
     forced: 'CREATE TABLE seals (id INTEGER PRIMARY KEY, seal INTEGER) STRICT, WITHOUT ROWID',
@@ -52,9 +51,8 @@ const TILL = defineService({
   },
 });
 
-const inMemory = (): Promise<StateDatabase> => openSqlDatabase({ edition: 3 });
-const onPages = (): Promise<StateDatabase> =>
-  openPagedDatabase(new MemoryStore(), undefined, undefined, { edition: 3 });
+const inMemory = (): Promise<StateDatabase> => openSqlDatabase();
+const onPages = (): Promise<StateDatabase> => openPagedDatabase(new MemoryStore());
 
 describe('members under steady load', function () {
   this.timeout(30_000);

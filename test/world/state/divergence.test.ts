@@ -13,7 +13,6 @@ let draws = 0;
 const NOTES = defineService({
   name: 'notes',
   version: 1,
-  edition: 3,
   schema: { causal: 'CREATE TABLE notes (text TEXT PRIMARY KEY) STRICT, WITHOUT ROWID' },
   visibleState: ['SELECT text FROM notes ORDER BY text'],
   queries: {

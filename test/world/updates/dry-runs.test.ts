@@ -11,7 +11,7 @@ const causal = { about: 'An update', ordering: 'causal' } as const;
 const NONE = z.object({});
 
 const shop = defineService({
-  ...{ name: 'shop', version: 1, edition: 3 as const },
+  ...{ name: 'shop', version: 1 },
   tables: {
     rights: { key: { user: z.string(), n: z.int() }, removeBy: [['user']] },
     sales: { key: { user: z.string() }, counters: ['count'] },

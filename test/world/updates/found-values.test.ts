@@ -35,7 +35,6 @@ const orderOf = (ordering: 'causal' | 'forced') =>
 
 const SHOP = defineService({
   name: 'shop',
-  edition: 3,
   tables,
   queries: {
     prices: {

@@ -25,7 +25,7 @@ function deskOf(version: 1 | 2, id: z.ZodString = z.string()): Service {
   const plain = defineTable({ key: { ticket: z.int(), id } });
   const comments = defineTable({ ...plain, removeBy: [['ticket']] });
   return defineService({
-    ...{ name: 'desk', version, edition: 3, migrations: version === 2 ? { 2: '' } : {} },
+    ...{ name: 'desk', version, migrations: version === 2 ? { 2: '' } : {} },
     tables: { comments: version === 2 ? comments : (plain as typeof comments) },
     queries: {
       ids: {

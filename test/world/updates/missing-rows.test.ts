@@ -17,7 +17,7 @@ const lateAt = (replica: string) =>
   MISSING.replace('that was', `that has not reached ${replica} yet, or was`);
 
 const service = defineService({
-  ...{ name: 'rows', version: 1, edition: 3 },
+  ...{ name: 'rows', version: 1 },
   schema: {
     forced: 'CREATE TABLE numbers (n INTEGER PRIMARY KEY) WITHOUT ROWID',
     causal: 'CREATE TABLE seen (id TEXT PRIMARY KEY) WITHOUT ROWID',

@@ -32,7 +32,6 @@ function settle(db: Database, user: string, town: string, stamp: string): void {
 export const PLACES = defineService({
   name: 'places',
   version: 1,
-  edition: 3,
   schema: {
     causal:
       'CREATE TABLE places (user TEXT PRIMARY KEY, town TEXT, stamp TEXT) STRICT, WITHOUT ROWID',

@@ -24,7 +24,7 @@ export type TableForms = Readonly<z.output<typeof TABLE_FORMS>>;
 
 export const DECLARATIONS = z.object({
   tables: TABLE_FORMS,
-  /** The first rename or drop. Editions 1 and 2 may delete old migrations, and their identities then change. */
+  /** The first rename or drop. Converted data may lack their earliest migrations, and their identities then differ. */
   firstMove: z.string().nullable(),
 });
 export type Declarations = z.output<typeof DECLARATIONS>;

@@ -1,7 +1,6 @@
 /** Divides a service's migrations between a replica's start and the forced log (rule N7). */
 
 import { assert } from '../../../base/assert.js';
-import { FatalError } from '../../../base/errors.js';
 import type { Database, StateDatabase } from '../../../platform/ports/database.js';
 import type { ForcedMigration, MigrationStatement } from '../../../wire/forced-migration.js';
 import type { Schemas, ServiceInput } from '../../contract/contract.js';
@@ -62,18 +61,10 @@ export class LoggedMigrations {
     );
   }
 
-  /** Returns the first version of edition 3. Throws FatalError if that is unknown, and matters for these data. */
+  /** Returns the last version whose whole migration runs at the start. Converted data need one such version. */
   firstVersionFor(db: Database, written: number): number {
-    const { name, version, editionSince } = this.#declared;
-    const known = progressIn(db)?.since ?? editionSince;
-    if (known !== undefined) return known;
-    const next = Math.min(written + 1, version);
-    const doubtful = this.#pending(db, this.#firstProgress(db, written)).find(([of]) => of > next);
-    if (doubtful === undefined) return next;
-    throw new FatalError(
-      `these data of ${name} precede edition 3, and migration ${doubtful[0]} changes forced tables: ` +
-        'declare `editionSince` with the first version that had `edition: 3`',
-    );
+    const { version, editionSince = 0 } = this.#declared;
+    return progressIn(db)?.since ?? Math.min(Math.max(written + 1, editionSince), version);
   }
 
   /** Call this once the data have reached the version `since`. */
@@ -139,7 +130,7 @@ export class LoggedMigrations {
     return pendingStatements(db, progress, this.#statements, this.#tables);
   }
 
-  /** Earlier editions store no kinds. So a hand-written table is forced unless it ever has the name of a causal table. */
+  /** Converted data store no kinds. So a hand-written table is forced unless it ever has the name of a causal table. */
   #firstProgress(db: Database, since: number): ForcedProgress {
     const causal = new Set(
       [...this.#tables].flatMap(([table, kind]) =>

@@ -7,7 +7,7 @@ import type { MigrationStatement } from '../../../wire/forced-migration.js';
 export const PROGRESS_NOTE = 'hearsay_forced_tables';
 
 export interface ForcedProgress {
-  /** The first version of edition 3. */
+  /** The version that has created or converted the data. */
   readonly since: number;
   /** The version of the last migration in the log, or else `since`. It follows from the log alone. */
   readonly version: number;
@@ -20,7 +20,7 @@ export interface ForcedProgress {
   readonly converted?: number | undefined;
 }
 
-/** Returns null for data of an earlier edition. */
+/** Returns null for converted data before their first start. */
 export const progressIn = (db: Database): ForcedProgress | null =>
   readNote(db, PROGRESS_NOTE) as ForcedProgress | null;
 

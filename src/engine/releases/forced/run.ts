@@ -27,10 +27,7 @@ import { targetOf } from './targets.js';
 /** Returns null, or the reason why nothing has changed. Throws FatalError if the machine fails. */
 export function runForcedMigration(db: StateDatabase, migration: ForcedMigration): string | null {
   const progress = progressIn(db);
-  assert(
-    progress !== null && db.migrating !== undefined,
-    'only edition 3 migrates through the log',
-  );
+  assert(progress !== null && db.migrating !== undefined, 'a start has noted the forced tables');
   // Several members may submit the same migration.
   const { statements, indexes = '' } = migration;
   const setsIndexes = statements.length === 0 && migration.version >= progress.version;

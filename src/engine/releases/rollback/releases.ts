@@ -1,4 +1,4 @@
-/** Takes the declared tables forward and back between the versions of a service of edition 3 (rules N14, N15). */
+/** Takes the declared tables forward and back between the versions of a service (rules N14, N15). */
 
 import { InvariantError } from '../../../base/assert.js';
 import { FatalError } from '../../../base/errors.js';
@@ -38,12 +38,12 @@ export function floorIn(db: Database, written: number): VersionFloor {
   if (noted?.notedBy !== written)
     return {
       version: written,
-      reason: `hearsay 0.6.0 or an earlier edition has written version ${written}`,
+      reason: `an earlier release of hearsay has written version ${written}`,
     };
   const since = progressIn(db)?.since ?? written;
   return highestOf(noted, {
     version: since,
-    reason: `version ${since} has created these data or adopted edition 3`,
+    reason: `version ${since} has created or converted these data`,
   });
 }
 

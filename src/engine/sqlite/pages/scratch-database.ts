@@ -2,7 +2,7 @@
 
 import { orElse } from '../../../base/or-else.js';
 import { SMALL_BYTES } from '../../../platform/files/file-bytes.js';
-import type { Edition, StateDatabase } from '../../../platform/ports/database.js';
+import type { StateDatabase } from '../../../platform/ports/database.js';
 import { openSqlDatabase, SqlDatabase } from '../sql-database.js';
 import { loadSqlJsOn } from '../sql-engine.js';
 import { PageFile } from './page-file.js';
@@ -34,18 +34,17 @@ const SMALLER_CACHE = 'PRAGMA cache_size = -32768';
 
 /** A `fileView` of the database stays readable until `release`, also after `close`. */
 export async function openScratchDatabase(
-  edition: Edition,
   folder: string,
 ): Promise<{ readonly database: StateDatabase; readonly release: () => void }> {
-  const store = new ScratchStore(await firstPage(edition), folder);
-  const database = new SqlDatabase(await loadSqlJsOn(new SpillingFile(store), edition), edition);
+  const store = new ScratchStore(await firstPage(), folder);
+  const database = new SqlDatabase(await loadSqlJsOn(new SpillingFile(store)));
   database.exec(SMALLER_CACHE);
   return { database, release: () => store.close() };
 }
 
 /** At the first write to an empty file, sql.js would replace that file by an array. */
-async function firstPage(edition: Edition): Promise<Uint8Array> {
-  const empty = await openSqlDatabase({ edition });
+async function firstPage(): Promise<Uint8Array> {
+  const empty = await openSqlDatabase();
   empty.exec('PRAGMA user_version = 0');
   const bytes = empty.export();
   empty.close();

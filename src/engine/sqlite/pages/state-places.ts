@@ -2,7 +2,7 @@
 
 import { rm } from 'node:fs/promises';
 import { dirname } from 'node:path';
-import type { Edition, FormerState, StateDatabase } from '../../../platform/ports/database.js';
+import type { FormerState, StateDatabase } from '../../../platform/ports/database.js';
 import { FileSpool } from '../../../platform/files/file-bytes.js';
 import type { DiskPlace } from './disk-files.js';
 import { openDiskStore } from './disk-store.js';
@@ -15,14 +15,9 @@ import { openPostgresStore } from './postgres-database.js';
 const openStore = (state: string, place: DiskPlace): Promise<PageStore> =>
   state === 'disk' ? openDiskStore(place) : openPostgresStore({ url: state, schema: place.member });
 
-export async function openStateIn(
-  state: string,
-  place: DiskPlace,
-  edition?: Edition,
-): Promise<StateDatabase> {
+export async function openStateIn(state: string, place: DiskPlace): Promise<StateDatabase> {
   const newSpool = (): FileSpool => new FileSpool(dirname(place.folder));
   return openPagedDatabase(await openStore(state, place), UNSAVED_LIMITS, newSpool, {
-    edition,
     isInterruptible: true,
   });
 }

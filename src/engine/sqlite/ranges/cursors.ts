@@ -1,6 +1,6 @@
 /** Finds what the cursors of a program are open on, and which instructions have moved a cursor to its row. */
 
-import { ControlFlow } from '../../sql/control-flow.js';
+import { ControlFlow } from './control-flow.js';
 import type { Instruction } from '../../sql/program.js';
 import type { Table, Tree } from './layouts.js';
 import {

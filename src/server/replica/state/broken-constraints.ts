@@ -9,7 +9,7 @@ import { type SearchContext, SlicedSearch } from './sliced-search.js';
 
 export function duplicateSearch(context: SearchContext): SlicedSearch<DuplicatesReport> {
   const { service } = context;
-  const subjects = (service.engine.service.recording?.unique ?? []).map((list) => ({
+  const subjects = service.engine.service.recording.unique.map((list) => ({
     count: () => service.countDuplicates(list),
     reportOf: (values: number) => ({ ...list, values }),
   }));
@@ -18,7 +18,7 @@ export function duplicateSearch(context: SearchContext): SlicedSearch<Duplicates
 
 export function orphanSearch(context: SearchContext): SlicedSearch<OrphansReport> {
   const { service } = context;
-  const subjects = (service.engine.service.recording?.references ?? []).map((reference) => ({
+  const subjects = service.engine.service.recording.references.map((reference) => ({
     count: () => service.countOrphans(reference),
     reportOf: (rows: number) => ({
       table: reference.child.name,

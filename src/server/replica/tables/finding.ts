@@ -5,6 +5,6 @@ export interface Finding {
   /** What may follow if the replica serves all the same. */
   readonly risk: string;
   readonly remedy: string;
-  /** Whether edition 3 refuses the start. */
+  /** Whether the start is refused. */
   readonly refuses: boolean;
 }

@@ -14,8 +14,7 @@ export function migrateTables(init: Init): void {
   const written = notedIn(database) || service.oldestVersion;
   const before = written < service.version ? constraintsIn(database) : null;
   service.bringForward(database, true, true);
-  if (service.recording?.keepsSpare === true && written !== service.version)
-    sink.say('info', describeRelease(init, written), 'release');
+  if (written !== service.version) sink.say('info', describeRelease(init, written), 'release');
   for (const constraint of before === null
     ? []
     : addedConstraints(before, constraintsIn(database))) {

@@ -18,41 +18,28 @@ const leavesOf = (schema: Schema): readonly Schema[] =>
 const hasListedValues = (next: Schema, old: Schema): boolean =>
   old.enum?.every((value) => misfit(next, {}, value) === null) === true;
 
-/**
- * Describes why a value of `old` may not fit `next`, or returns null. With `logsCalls`, each replica parses a written
- * value itself. A lost field then counts too, as does another pattern of the same format, which an upgrade of zod may bring.
- */
-export function narrowing(
-  next: Schema,
-  old: Schema,
-  path: string,
-  logsCalls: boolean,
-): string | null {
+/** Describes why a value of `old` may not fit `next`, or returns null. An upgrade of zod may change the pattern of a format. */
+export function narrowing(next: Schema, old: Schema, path: string): string | null {
   for (const [at, branch] of leavesOf(old).entries()) {
     if (hasListedValues(next, branch)) continue;
-    const found = leavesOf(next).map((each) => narrowingOfBranch(each, branch, path, logsCalls));
+    const found = leavesOf(next).map((each) => narrowingOfBranch(each, branch, path));
     if (!found.includes(null)) return found[at] ?? `${path} accepts fewer values`;
   }
   for (const [name, inner] of Object.entries(old.$defs ?? {})) {
-    const found = narrowing(next.$defs?.[name] ?? {}, inner, `${path}…`, logsCalls);
+    const found = narrowing(next.$defs?.[name] ?? {}, inner, `${path}…`);
     if (found !== null) return found;
   }
   return null;
 }
 
-function narrowingOfBranch(
-  next: Schema,
-  old: Schema,
-  path: string,
-  logsCalls: boolean,
-): string | null {
+function narrowingOfBranch(next: Schema, old: Schema, path: string): string | null {
   const outline = { ...next, properties: undefined, items: undefined, $defs: undefined };
   const isNew = (keyword: 'pattern' | 'format' | 'multipleOf'): boolean =>
     next[keyword] !== undefined && next[keyword] !== old[keyword];
   const isBuiltIn = next.format !== undefined && !OWN_PATTERNS.has(next.format);
   if (
     shortfall(outline, old) !== null ||
-    (isNew('pattern') && (logsCalls || !isBuiltIn)) ||
+    (isNew('pattern') && !isBuiltIn) ||
     isNew('format') ||
     isNew('multipleOf')
   )
@@ -62,8 +49,6 @@ function narrowingOfBranch(
   const fields = Object.entries(old.properties ?? {});
   const fieldOf = (name: string): Schema | undefined =>
     next.properties?.[name] ?? next.additionalProperties;
-  const lost = logsCalls && next.properties && fields.find(([name]) => fieldOf(name) === undefined);
-  if (lost) return `${path}.${lost[0]} is removed`;
   const parts = [
     ...fields.map(([name, inner]) => [fieldOf(name), inner, `.${name}`] as const),
     ...(next.prefixItems ?? []).map(
@@ -75,7 +60,7 @@ function narrowingOfBranch(
     [next.propertyNames, old.propertyNames, '.*'] as const,
   ];
   for (const [inner, oldInner, step] of parts) {
-    const found = inner && oldInner && narrowing(inner, oldInner, path + step, logsCalls);
+    const found = inner && oldInner && narrowing(inner, oldInner, path + step);
     if (found) return found;
   }
   return null;

@@ -2,31 +2,26 @@
 
 import { HearsayError } from '../../../base/errors.js';
 import type { Service } from '../../../engine/service/define.js';
-import { collectingConditions, type Condition } from '../../../engine/sql/running-calls.js';
 import type { StateDatabase } from '../../../platform/ports/database.js';
 import type { ReaderCall, ReaderEvent } from '../../../platform/ports/readers.js';
 import type { Scheduler } from '../../../platform/ports/scheduler.js';
 import type { Watchdog } from '../../../platform/ports/watchdog.js';
 import type { CallOutcome, QueryCall, RunDetails } from '../../../wire/messages.js';
-import { ServiceState } from '../state/service-state.js';
-import { declinedCall, errorOfCondition } from './held-answers.js';
+import { declinedCall, ServiceState } from '../state/service-state.js';
 
 export interface ViewReaderInit {
   readonly service: Service;
   /** Opened on the job's view. */
   readonly database: StateDatabase;
-  readonly scheduler: Pick<Scheduler, 'after' | 'monotonicMs'>;
+  readonly scheduler: Pick<Scheduler, 'monotonicMs'>;
   readonly watchdog: Watchdog;
   readonly report: (event: ReaderEvent) => void;
 }
 
 type Result = readonly [CallOutcome, RunDetails];
 
-/** Resolves with false after an overrun, which may have damaged SQLite. The database then stays open. */
-export async function readView(
-  init: ViewReaderInit,
-  calls: readonly ReaderCall[],
-): Promise<boolean> {
+/** Returns false after an overrun, which may have damaged SQLite. The database then stays open. */
+export function readView(init: ViewReaderInit, calls: readonly ReaderCall[]): boolean {
   const { database, scheduler, watchdog, report } = init;
   const problems = {
     tellFault: (operation: string, error: unknown) => report({ kind: 'fault', operation, error }),
@@ -37,30 +32,15 @@ export async function readView(
   service.onWholeTable = (operation, { table, helpfulIndex }) =>
     report({ kind: 'whole-table', operation, table, helpfulIndex: helpfulIndex() });
   for (const { call, ms } of calls) {
-    const [beganMs, conditions, results] = [
-      scheduler.monotonicMs(),
-      [] as Condition[],
-      [] as Result[],
-    ];
+    const [beganMs, results] = [scheduler.monotonicMs(), [] as Result[]];
     supervisor.allowQuery(call.operation, ms);
-    const overrun = supervisor.run(() =>
-      collectingConditions(
-        (condition) => void conditions.push(condition),
-        () => void results.push(resultOf(service, call)),
-      ),
-    );
+    const overrun = supervisor.run(() => void results.push(resultOf(service, call)));
     if (overrun !== null) {
       report({ kind: 'overrun', what: supervisor.describe(overrun) });
       return false;
     }
     const tookMs = scheduler.monotonicMs() - beganMs;
-    const errors = await Promise.all(
-      conditions.map((each) =>
-        errorOfCondition({ service, scheduler, problems }, call.operation, each),
-      ),
-    );
-    const error = errors.findLast((each) => each !== null);
-    const [outcome, details] = error ? [declinedCall(error), {}] : (results[0] as Result);
+    const [outcome, details] = results[0] as Result;
     report({ kind: 'result', outcome, details, tookMs });
   }
   service.close();

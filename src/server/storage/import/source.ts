@@ -3,7 +3,6 @@
 import { isUtf8 } from 'node:buffer';
 import type { Spool } from '../../../base/byte-source.js';
 import { loadSqlJs } from '../../../engine/sqlite/sql-engine.js';
-import type { Edition } from '../../../platform/ports/database.js';
 import type { Source, SourceRow } from '../../../platform/ports/source.js';
 import type { FoundFiles } from './files.js';
 import { filesOfFolder } from './find.js';
@@ -22,15 +21,14 @@ export function openFolderSource(path: string, label: string = path): Source {
   return sourceOf(filesOfFolder(path, label));
 }
 
-/** Like `sourceOf`, but also reads SQLite files, with the SQLite that a service of `edition` loads anyway. */
+/** Like `sourceOf`, but also reads SQLite files. */
 export async function importSourceOf(
   files: FoundFiles,
-  edition: Edition,
   notice: (sentence: string) => void,
   summary: ImportSummary,
   newSpool: () => Spool,
 ): Promise<Required<Source>> {
-  const engine = await loadSqlJs({ edition });
+  const engine = await loadSqlJs();
   const text = sourceOf(files, notice);
   return {
     ...text,

@@ -72,7 +72,7 @@ function* fromSqliteFile<Item>(
       throw wrong(
         `is incomplete without ${journal}: import a copy from sqlite3's ".backup" command`,
       );
-    database = new SqlDatabase(engine.on(readableImage(spool)), 2);
+    database = new SqlDatabase(engine.on(readableImage(spool)));
     yield* read(database);
   } catch (cause) {
     if (cause instanceof HearsayError || cause instanceof FatalError) throw cause;

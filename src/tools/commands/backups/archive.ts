@@ -8,6 +8,7 @@ import { BACKUP_OPTIONS, writing } from '../../cli/backups.js';
 import { command } from '../../cli/command.js';
 import { CLUSTER, reach } from '../../cli/reach.js';
 import { transferring } from '../../cli/transfer.js';
+import { expectCurrentBase } from '../../upgrade/old-archive.js';
 import { copyFiles } from '../../archive/file-copier.js';
 import type { BackupClient } from '../../../client/api.js';
 
@@ -41,6 +42,8 @@ export const archiveCommand = command({
     };
     try {
       const verb = writer.index === null ? 'begins' : 'continues';
+      if (writer.index !== null)
+        await transferring(folder, surroundings, (transfer) => expectCurrentBase(folder, transfer));
       const position = writer.index ?? (await begin());
       const stop = new AbortController();
       surroundings.onEndSignal(() => stop.abort());

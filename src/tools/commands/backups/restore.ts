@@ -23,7 +23,7 @@ import type { Surroundings } from '../../cli/surroundings.js';
 import { command } from '../../cli/command.js';
 import { defaultData } from '../../cli/default-data.js';
 import { nameCluster, lockDataFolder } from '../../cluster/plan.js';
-import { type Transfer, transferring } from '../../cli/transfer.js';
+import { type DiskTransfer, type Transfer, transferring } from '../../cli/transfer.js';
 import {
   type Files,
   filesOfArchive,
@@ -35,6 +35,8 @@ import { FileFolder } from '../../../server/files/folder.js';
 import { FileNotes, type NoteLists } from '../../../server/files/notes.js';
 import { lackNotes, laterFilesNote } from '../../cli/backup-files.js';
 import { writing } from '../../cli/backups.js';
+import { afterRestore } from '../../upgrade/advice.js';
+import { convertImage, oldEditionOf } from '../../upgrade/old-state.js';
 
 /** Length of the suffix that distinguishes clusters restored from the same backup. */
 const CLUSTER_NONCE = 16;
@@ -150,13 +152,15 @@ async function restore(
   data: string,
   refill: boolean,
   { random, scheduler }: Pick<Surroundings, 'random' | 'scheduler'>,
-  transfer: Transfer,
+  transfer: DiskTransfer,
 ): Promise<readonly string[]> {
   const { service, schemaHash, clusterId } = header;
   const { state, database: image } = decodeSnapshot(snapshot);
   if (refill && state.membership === null)
     throw new HearsayError('INVALID', 'this cluster never had branches: leave out --refill');
-  const database = withProgress(image, transfer.progressOf('writing'));
+  const edition = await oldEditionOf(service, image);
+  const converted = edition === null ? null : await convertImage(image, edition, transfer);
+  const database = withProgress(converted?.image ?? image, transfer.progressOf('writing'));
   const unlock = await lockDataFolder(data);
   try {
     const stateHash = hash.slice(0, STATE_HASH);
@@ -179,6 +183,8 @@ async function restore(
       ...new Map(state.membership?.credentials?.map((each) => [each.name, each])).values(),
     ].filter(({ publicKey }) => publicKey !== null);
     if (enrolled.length > 0) transfer.warn(credentialsWarning(enrolled.map(({ name }) => name)));
+    for (const line of converted ? afterRestore(converted.corrections) : [])
+      transfer.warn(printable(line));
     return branchesOfBackup(header, state);
   } finally {
     await unlock();

@@ -4,7 +4,6 @@ import { NO_CLAIMS } from '../../../base/claims.js';
 import { HearsayError } from '../../../base/errors.js';
 import type { Database } from '../../../platform/ports/database.js';
 import type { Service } from '../../../engine/service/define.js';
-import { ignoringConditions } from '../../../engine/sql/running-calls.js';
 
 /** Invariants that tests check after every update, keyed by description. `ask` runs a query on the current state. */
 export type Promises = Readonly<Record<string, (ask: never) => boolean>>;
@@ -13,7 +12,7 @@ export type Promises = Readonly<Record<string, (ask: never) => boolean>>;
 export function brokenPromise(service: Service, db: Database, promises: Promises): string | null {
   const ask = (operation: string, args: unknown = {}, user = '', claims = NO_CLAIMS): unknown => {
     const parsed = service.parse('query', operation, args, user);
-    return ignoringConditions(() => service.query(db, operation, parsed, user, claims));
+    return service.query(db, operation, parsed, user, claims);
   };
   const broken = Object.entries(promises).find(([words, holds]) => {
     try {

@@ -27,7 +27,7 @@ export const changesGlobals = (variations: readonly Variation[]): boolean =>
 
 /** What the variations need from the process. */
 export interface Environment {
-  /** Returns a scratch database for the service's edition, in either build of SQLite. */
+  /** Returns a scratch database in either build of SQLite. */
   databaseFor(service: Service, isOnPages: boolean): StateDatabase;
   /** Runs `work` with the globals that the variations change. */
   under<Result>(variations: readonly Variation[], work: () => Result): Result;

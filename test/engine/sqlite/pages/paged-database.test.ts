@@ -14,7 +14,10 @@ const functionsOf = (db: Database): string[] =>
 
 describe('a paged database', () => {
   it('stops at an update that only a state in memory can execute, even if the update catches the error', async () => {
-    const [paged, inMemory] = [await openPagedDatabase(new MemoryStore()), await openSqlDatabase()];
+    const [paged, inMemory] = [
+      await openPagedDatabase(new MemoryStore()),
+      await openSqlDatabase({ hasExtensions: true }),
+    ];
     const known = functionsOf(paged);
     const missing = functionsOf(inMemory).filter((name) => !known.includes(name));
     expect(missing).to.include('reverse');

@@ -1,6 +1,6 @@
 /** Finds the instructions that can run after each instruction of a program. It may list too many, but misses none. */
 
-import { type Instruction, oneOf } from './program.js';
+import { type Instruction, oneOf } from '../../sql/program.js';
 
 const JUMPS_TO_P2 = oneOf(
   'Eq Ne Lt Le Gt Ge ElseEq Init\\w* Go\\w+ Yield Once If\\w* IsNull IsType NotNull MustBeInt Seek\\w+ Found ' +

@@ -1,12 +1,7 @@
-/** Runs SQL as the operations of a service, in either edition and on either build of SQLite. */
+/** Runs SQL as the operations of a service, with its state in memory or in pages. */
 
 import { z } from 'zod';
-import type {
-  Database,
-  Edition,
-  EditionDifference,
-  StateDatabase,
-} from '../../src/platform/ports/database.js';
+import type { Database, StateDatabase } from '../../src/platform/ports/database.js';
 import { defineService } from '../../src/engine/service/define.js';
 import { openPagedDatabase } from '../../src/engine/sqlite/pages/paged-database.js';
 import { openSqlDatabase } from '../../src/engine/sqlite/sql-database.js';
@@ -15,10 +10,8 @@ import { MemoryStore } from '../../lab/sim/hosts/memory-store.js';
 export const BUILDS = ['memory', 'pages'] as const;
 export type Build = (typeof BUILDS)[number];
 
-export const openBuild = (build: Build, edition: Edition): Promise<StateDatabase> =>
-  build === 'memory'
-    ? openSqlDatabase({ edition })
-    : openPagedDatabase(new MemoryStore(), undefined, undefined, { edition });
+export const openBuild = (build: Build): Promise<StateDatabase> =>
+  build === 'memory' ? openSqlDatabase() : openPagedDatabase(new MemoryStore());
 
 /** Returns a call of each function of the database, for each number of arguments up to 3. */
 export function callsOf(db: StateDatabase): { name: string; count: number; over: string }[] {
@@ -39,25 +32,20 @@ export interface Bench {
   readonly db: StateDatabase;
   readonly query: Use;
   readonly apply: Use;
-  /** The differences since the last call. */
-  takeDifferences(): EditionDifference[];
 }
 
-export async function openBench(build: Build, edition: Edition, forced: string): Promise<Bench> {
+export async function openBench(build: Build, forced: string): Promise<Bench> {
   let next: (db: Database) => null = () => null;
   const operation = { about: 'Runs the work', anonymous: true, args: z.object({}) };
   const service = defineService({
     name: 'bench',
     version: 1,
-    edition,
     schema: { forced },
     queries: { read: { ...operation, run: (db) => next(db) } },
     updates: { write: { ...operation, ordering: 'forced', apply: (db) => next(db) } },
   });
-  const db = await openBuild(build, edition);
+  const db = await openBuild(build);
   service.createTables(db);
-  const differences: EditionDifference[] = [];
-  db.onDifference = (difference) => differences.push(difference);
   const using =
     (call: () => unknown): Use =>
     <Result>(work: (db: Database) => Result) => {
@@ -74,6 +62,5 @@ export async function openBench(build: Build, edition: Edition, forced: string):
     db,
     query: using(() => service.query(db, 'read', {}, '')),
     apply: using(() => db.atomically(() => service.applyForced(db, 'write', {}, context))),
-    takeDifferences: () => differences.splice(0),
   };
 }

@@ -1,0 +1,101 @@
+/** Loads a service so that the engine replays its stored calls under the rules of edition 1 or 2. */
+
+import { HearsayError } from '../../base/errors.js';
+import { LIMITS } from '../../base/limits.js';
+import type { ServiceLimits } from '../../base/service-limits.js';
+import type { Schemas, ServiceInput, Update } from '../../engine/contract/contract.js';
+import type { LentDatabase } from '../../engine/guard/statement-guard.js';
+import type { Service } from '../../engine/service/define.js';
+import { withReplayer } from '../../engine/service/replaying.js';
+import { runAsWriter } from '../../engine/sql/running-calls.js';
+import type { Database } from '../../platform/ports/database.js';
+import { GUARD_HOOKS, type Observations, oldDatabase, type OldEdition } from './old-statements.js';
+import { OLD_DECODING } from './old-typed-rows.js';
+
+type Definition = ServiceInput<Schemas, Schemas>;
+
+export interface OldService extends Observations {
+  readonly service: Service;
+  readonly edition: OldEdition;
+  /** As its file has it. */
+  readonly definition: Definition;
+}
+
+const LIMITS_OF_EDITION_1: ServiceLimits = {
+  queryMs: LIMITS.timeoutMs,
+  queryBytes: Number.POSITIVE_INFINITY,
+  applyMs: LIMITS.timeoutMs,
+  applyBytes: Number.POSITIVE_INFINITY,
+};
+
+/** Returns the edition that a service declares. Without that line, it has run under edition 1. */
+export const declaredEditionOf = ({ edition = 1 }: { readonly edition?: number }): number =>
+  edition;
+
+/** `load` must run `defineService` for the first time. Without `stored`, the service's own line chooses the rules. */
+export async function loadOldService(
+  load: () => Service | Promise<Service>,
+  stored?: OldEdition,
+): Promise<OldService> {
+  const defined = new Map<string, Omit<OldService, 'service'>>();
+  const service = await withReplayer((definition) => {
+    const edition = stored ?? (declaredEditionOf(definition) === 1 ? 1 : 2);
+    const observations: Observations = { usingSql: new Set(), functions: new Set() };
+    defined.set(definition.name, { edition, definition, ...observations });
+    // A source that no longer declares edition 2 is written for today's rules.
+    if (edition === 2 && declaredEditionOf(definition) !== 2)
+      return { definition: { ...definition, opensOldData: true }, hooks: {} };
+    return {
+      definition: replaying(definition, edition, observations),
+      hooks: GUARD_HOOKS[edition],
+    };
+  }, load);
+  const old = defined.get(service.name);
+  if (old === undefined)
+    throw new HearsayError(
+      'INVALID',
+      `${service.name} is built in, and converts its data by itself: start it as usual`,
+    );
+  return { service, ...old };
+}
+
+function replaying(
+  definition: Definition,
+  edition: OldEdition,
+  observations: Observations,
+): Definition {
+  const { version, limits, forget } = definition;
+
+  function asItRan<Result>(
+    db: Database,
+    operation: string,
+    ordering: Update['ordering'] | null,
+    run: (db: never) => Result,
+  ): Result {
+    const lent = db as LentDatabase;
+    const old = oldDatabase(edition, lent, operation, ordering, observations);
+    const caller = { db: lent.db, title: lent.title, decoding: OLD_DECODING };
+    return runAsWriter(caller, () => run(old as never));
+  }
+
+  const updates = Object.entries<Update>(definition.updates).map(([name, update]) => [
+    name,
+    {
+      ...update,
+      ...(update.ordering === 'causal' && { logs: 'call' }),
+      apply: (...[db, args, context]: Parameters<Update['apply']>): unknown =>
+        asItRan(db, name, update.ordering, (old) => update.apply(old, args, context as never)),
+    },
+  ]);
+  return {
+    ...definition,
+    opensOldData: true,
+    // These editions ran each migration as a whole, at the start.
+    ...(declaredEditionOf(definition) < 3 && { editionSince: version }),
+    ...(edition === 1 && { limits: { ...LIMITS_OF_EDITION_1, ...limits } }),
+    ...(forget && {
+      forget: (db, before) => asItRan(db, 'forget', null, (old) => forget(old, before)),
+    }),
+    updates: Object.fromEntries(updates) as Definition['updates'],
+  };
+}
