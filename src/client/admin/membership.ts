@@ -131,7 +131,7 @@ function reachableMember({ members, branches = [] }: ClusterStatus, name: Name):
 /** Refuses a rebuild in which the replica would leave and then be unable to join. */
 function expectCopyable(replica: MemberStatus, donor: MemberStatus): void {
   if (replica.serviceVersion === undefined || donor.serviceVersion === undefined) {
-    throw new HearsayError('REFUSED', 'upgrade all replicas before you rebuild one');
+    throw new HearsayError('REFUSED', 'the versions of the replicas are not known yet; try again');
   }
   if (donor.serviceVersion > replica.serviceVersion) {
     const cause = `${donor.name} runs version ${donor.serviceVersion} of the service`;

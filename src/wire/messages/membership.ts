@@ -28,11 +28,11 @@ import { boot, configuration, CREDENTIAL, finals, MOST_PROCESSES } from '../log-
 const address = fields({ name, address: text() });
 const frontends = list(address, MOST_PROCESSES);
 
-/** Identifies a snapshot. Unless the last piece has a `digest`, this is the snapshot's SHA-256 in hex. */
+/** Identifies a snapshot. The last piece has its SHA-256 as `digest`. */
 const hash = text(64);
 /** The snapshot and byte at which a download continues. Null asks for a new snapshot. */
 const resume = nullable(fields({ hash, offset: whole() }));
-/** The receiver accepts the SHA-256 with the last piece, so the sender need not read the snapshot first. */
+/** Always true. Without it, a replica of protocol 12 would hash the whole snapshot before the first piece. */
 const isStreamed = flagOrFalse;
 const part = {
   hash,

@@ -142,7 +142,7 @@ describe('a cluster whose processes end', () => {
     const client = await cluster.client();
     await client.update('set', { key: 'k', value: 1 });
     const words =
-      /VERSION: the peer supports protocol 98 to 99, this process 3 to \d+; upgrade the older side/;
+      /VERSION: rm-3 needs protocol 98, and its peer speaks \d+ at most; upgrade hearsay at that peer/;
     await until('several tries', async () => said.length >= 4);
     for (const [index, name] of ['rm-1', 'fe-1'].entries()) {
       await cluster.part(name).says(words, froms[index]);

@@ -22,7 +22,7 @@ import { type Hellos, type ScriptedLink, StolenBranch } from './stolen-branch.js
 /** A new kind belongs here only if a thief may send it. */
 const ALLOWED: Readonly<Record<keyof Hellos, string>> = {
   joiner: 'get-snapshot',
-  frontend: 'cancel follow-ranges follow-table query status-request update',
+  frontend: 'cancel follow-ranges query status-request update',
   replica:
     'branch-report declined status-report fetch fetched forward frozen get-segment get-state gossip gossip-acknowledged heartbeat offer overrun prepare-ok snapshot-turn state-check stored-file',
 };

@@ -17,7 +17,6 @@ import type {
   SnapshotPart,
 } from '../../../wire/messages/membership.js';
 import type { Declined } from '../../../wire/messages.js';
-import { LARGE_DATABASE_BYTES } from './snapshot.js';
 
 /** The greatest age at which a snapshot is reused for a new request. Later records must not be compacted yet. */
 const SHARED_MS = 1000;
@@ -36,8 +35,6 @@ const KEPT_MOST_MS = 3_600_000;
 const HELD_MOST = 2;
 /** For this long after a request, an unfinished download keeps its snapshot from being displaced. */
 const ACTIVE_MS = 5000;
-/** Hashed without a pause: about 2 ms. */
-const SLICE_BYTES = 256 * 1024;
 
 export interface Donation {
   readonly bytes: ByteSource;
@@ -76,14 +73,12 @@ interface Held {
   readonly taken: Donation;
   /** A backup's snapshot lacks the absences, so no joiner may share it. */
   readonly isBackup: boolean;
-  /** Otherwise the receiver is older, and needs the hash with the first piece. */
-  readonly isStreamed: boolean;
   /** More than one download has begun with this snapshot. */
   isShared: boolean;
   /** The piece that was sent most recently. */
   sent: 'none' | 'middle' | 'last';
-  /** When the snapshot was taken; once it is hashed, when hashing ended. */
-  sinceMs: number;
+  /** When the snapshot was taken. */
+  readonly sinceMs: number;
   /** The latest request, or the latest time at which a piece was in transit. */
   askedAtMs: number;
   /** The links on which a piece may be in transit. */
@@ -92,8 +87,8 @@ interface Held {
   hashed: number;
   /** The SHA-256, once all bytes are hashed. */
   digest: string | null;
-  /** The id on the wire. Null while an older receiver waits for the digest. */
-  hash: string | null;
+  /** The id on the wire. */
+  readonly hash: string;
 }
 
 export class SnapshotDonor {
@@ -124,9 +119,7 @@ export class SnapshotDonor {
     }
     held.askedAtMs = this.#init.scheduler.monotonicMs();
     this.#waiting.set(link, { requestId, held, offset: begun ? resume.offset : 0 });
-    if (!held.isStreamed && held.taken.bytes.length >= LARGE_DATABASE_BYTES) {
-      this.#drop(held, 'VERSION', 'the state exceeds 4 GiB; upgrade hearsay on all machines');
-    } else if (requestId === null && begun && held.taken.isOutdated()) {
+    if (requestId === null && begun && held.taken.isOutdated()) {
       this.#drop(
         held,
         'UNAVAILABLE',
@@ -143,12 +136,10 @@ export class SnapshotDonor {
   }
 
   /** Shares or takes a snapshot. Returns null rather than displace a download, or three would displace each other for ever. */
-  #snapshotFor({ kind, isStreamed = false }: GetSnapshot | GetBackup): Held | null {
+  #snapshotFor({ kind }: GetSnapshot | GetBackup): Held | null {
     const nowMs = this.#init.scheduler.monotonicMs();
     const isBackup = kind === 'get-backup';
-    const newest = this.#held.findLast(
-      (held) => held.isBackup === isBackup && held.isStreamed === isStreamed,
-    );
+    const newest = this.#held.findLast((held) => held.isBackup === isBackup);
     // A backup must contain the updates that followed the previous backup.
     const mayShare = !isBackup || newest?.sent === 'none';
     if (newest !== undefined && mayShare && !this.#isPast(newest, nowMs)) {
@@ -162,7 +153,7 @@ export class SnapshotDonor {
       if (idle === undefined) return null;
       this.#drop(idle);
     }
-    return this.#take(isBackup, isStreamed);
+    return this.#take(isBackup);
   }
 
   #decline(link: LinkId, requestId: number | null, code: Declined['code'], message: string): void {
@@ -172,9 +163,7 @@ export class SnapshotDonor {
     else links.send(link, { kind: 'declined', requestId, code, message });
   }
 
-  /** A snapshot is never too old while it is hashed. Otherwise retries would keep a large one from ever finishing. */
-  #isPast({ hash, sent, sinceMs, askedAtMs }: Held, nowMs: number): boolean {
-    if (hash === null) return false;
+  #isPast({ sent, sinceMs, askedAtMs }: Held, nowMs: number): boolean {
     if (sent !== 'none') return nowMs - sinceMs > SHARED_MS;
     return nowMs - Math.max(sinceMs, askedAtMs) > OFFERED_MS;
   }
@@ -195,9 +184,9 @@ export class SnapshotDonor {
     }
     for (const [link, wanted] of this.#waiting) {
       const { held } = wanted;
-      const { hash, sent, taken } = held;
-      if (hash === null || (sent === 'none' && this.#init.durable() < taken.items)) continue;
-      this.#reading(held, () => this.#send(link, wanted, hash));
+      const { sent, taken } = held;
+      if (sent === 'none' && this.#init.durable() < taken.items) continue;
+      this.#reading(held, () => this.#send(link, wanted));
       this.#waiting.delete(link);
     }
   }
@@ -217,20 +206,19 @@ export class SnapshotDonor {
     });
   }
 
-  #take(isBackup: boolean, isStreamed: boolean): Held {
+  #take(isBackup: boolean): Held {
     const { scheduler, take, origin } = this.#init;
     const beganMs = scheduler.monotonicMs();
     const taken = take(isBackup);
     const nowMs = scheduler.monotonicMs();
     this.longestPauseMs = Math.max(this.longestPauseMs, nowMs - beganMs);
     const held: Held = {
-      ...{ taken, isBackup, isStreamed, sent: 'none', sinceMs: nowMs, askedAtMs: nowMs },
+      ...{ taken, isBackup, sent: 'none', sinceMs: nowMs, askedAtMs: nowMs },
       ...{ running: new RunningHash(), hashed: 0, digest: null, isShared: false },
       links: new Set(),
-      hash: isStreamed ? digestOf(new TextEncoder().encode(`${origin} ${this.#serial++}`)) : null,
+      hash: digestOf(new TextEncoder().encode(`${origin} ${this.#serial++}`)),
     };
     this.#held = [...this.#held, held];
-    if (!isStreamed) this.#hashSoon(held);
     return held;
   }
 
@@ -256,26 +244,14 @@ export class SnapshotDonor {
     }
   }
 
-  #hashSoon(held: Held): void {
-    const { scheduler } = this.#init;
-    const hashSlice = (): void => {
-      readPiece(held, held.hashed, SLICE_BYTES);
-      if (held.digest === null) return this.#hashSoon(held);
-      held.hash = held.digest;
-      held.sinceMs = scheduler.monotonicMs();
-      this.serve();
-    };
-    scheduler.soon(() => this.#reading(held, hashSlice));
-  }
-
-  #send(link: LinkId, { requestId, offset, held }: Wanted, hash: string): void {
+  #send(link: LinkId, { requestId, offset, held }: Wanted): void {
     const size = held.taken.bytes.length;
     const batchBytes = this.#init.links.flowOf(link).batchBytes ?? LIMITS.snapshotPartBytes;
     const bytes = readPiece(held, offset, Math.min(batchBytes, LIMITS.snapshotPartBytes));
     held.links.add(link);
     held.sent = offset + bytes.length < size ? 'middle' : 'last';
     const piece = {
-      hash,
+      hash: held.hash,
       size,
       offset,
       bytes,
