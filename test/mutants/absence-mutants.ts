@@ -14,7 +14,7 @@ export const ABSENCE_MUTANTS: readonly Mutant[] = [
     rule: 'D',
     about: 'origins close only while all members are connected',
     wrappers: [wrap<typeof seal>('src/replica/members/seal.ts', { advanceSeals: () => () => {} })],
-    test: { file: CALENDAR, title: 'never all connected' },
+    test: { file: CALENDAR, title: 'while two of six are away' },
   },
   {
     id: 'confirms-with-more-records',

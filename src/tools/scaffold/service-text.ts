@@ -71,7 +71,6 @@ ${block('const tables = {', tables.flatMap(tableLines), '};').join('\n')}
 export const service = defineService({
   name: '${name}',
   version: 1,
-  edition: 3,
   tables,
   queries: {
     counts: {
