@@ -24,7 +24,7 @@ export default defineService({
     repetitive: query(() => Array(50000).fill('x'.repeat(100000))),
   },
   updates: {
-    add: { about: 'Adds', ordering: 'causal', args: z.object({ isGreedy: z.boolean().optional() }),
+    add: { about: 'Adds', ordering: 'causal', logs: 'call', args: z.object({ isGreedy: z.boolean().optional() }),
       apply(db, { isGreedy }, { id }) {
         db.put('notes', { id });
         for (const all = []; isGreedy; ) all.push(new Array(10000).fill(all.length));

@@ -40,7 +40,7 @@ export default defineService({
   },
   updates: {
     invite: { about: 'Invite a guest', ordering: 'causal', args: z.object(guest), apply: (db, row) => db.put('guests', row) },
-    remove: { ...plain, ordering: 'causal', args: z.object({ email }), apply(db, key) {
+    remove: { ...plain, ordering: 'causal', logs: 'call', args: z.object({ email }), apply(db, key) {
       db.remove('gusts', key);
     } },
     locate: defineUpdate({ ...plain, ordering: 'causal', apply() {},
