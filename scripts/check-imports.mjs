@@ -48,13 +48,12 @@ const MAY_IMPORT = {
   'engine/environment': engine(''),
   // The compiler loads only if two machines round differently.
   'engine/environment/math-uses': `${engine('environment')} esbuild`,
-  'engine/compat': engine('environment'),
-  'engine/contract': engine('environment compat'),
+  'engine/contract': engine('environment'),
   'engine/limits': engine('environment'),
   'engine/csv': engine('contract'),
   'engine/calls': engine('contract sql'),
   'engine/sql': engine('environment'),
-  'engine/merged': engine('environment compat contract sql'),
+  'engine/merged': engine('environment contract sql'),
   'engine/sqlite': `${engine('environment sql merged')} ${DATABASES}`,
   // Kysely is optional, so only `hearsay/kysely` may load it.
   'engine/typed':
@@ -65,7 +64,7 @@ const MAY_IMPORT = {
   'engine/recorded': engine('contract calls sql merged guard spare'),
   'engine/releases': engine('environment contract sql merged guard spare recorded'),
   'engine/service': engine(
-    'environment compat contract calls csv sql merged guard spare recorded releases',
+    'environment contract calls csv sql merged guard spare recorded releases',
   ),
   'engine/execution': engine('environment contract calls merged scopes guard spare recorded'),
   engine: engine(''),
@@ -92,11 +91,6 @@ const MAY_IMPORT = {
  * listed entries, and only from the listed modules.
  */
 const FENCES = {
-  'engine/compat': {
-    'earlier-shapes': 'engine/merged/scope',
-    'id-patterns': 'engine/contract/generated-values',
-    'released-types': 'engine/service/service',
-  },
   'tools/upgrade': {
     advice: 'tools/archive/restore-point tools/commands/backups/restore',
     command: 'tools/commands/index',

@@ -12,6 +12,7 @@ import type * as trial from '../../src/engine/recorded/try-forced.js';
 import type * as hide from '../../src/engine/releases/rollback/hide.js';
 import type * as order from '../../src/replica/order/order.js';
 import type * as migrator from '../../src/server/replica/state/migrator.js';
+import type * as writeLayout from '../../src/engine/recorded/layout.js';
 import type * as signature from '../../src/server/shared/signatures/signature.js';
 import type { Mutant } from './mutant.js';
 import { override, wrap } from './wrappers.js';
@@ -209,9 +210,8 @@ export const RECORDING_MUTANTS: readonly Mutant[] = [
     rule: 'N14',
     about: 'a write of a new name waits until every member declares it',
     wrappers: [
-      wrap<typeof signature>('src/server/shared/signatures/signature.ts', {
-        unstorableAt: (real) => (target, args, writes) =>
-          real({ ...target, keepsSpare: false }, args, writes),
+      wrap<typeof writeLayout>('src/engine/recorded/layout.ts', {
+        unstorableIn: (real) => (layout, writes) => real(layout, writes, false),
       }),
     ],
     test: RELEASES,

@@ -4,7 +4,6 @@ import { HearsayError } from '../../base/errors.js';
 import type { OperationDescription } from '../../base/operation-description.js';
 import type { UpdateBody } from '../../log/record.js';
 import type { Arguments } from '../../wire/messages.js';
-import { isMarked } from '../../wire/random-mark.js';
 import type { Service } from '../service/define.js';
 import { argumentsForSchema } from './marked-updates.js';
 
@@ -47,8 +46,6 @@ export class KnownCalls {
       throw new Error(
         `version ${this.#service.version} of the service has no causal update ${operation}`,
       );
-    if (isMarked(args) && this.#service.scopes !== undefined && !this.#service.scopes.followsMark)
-      throw new Error(`${operation} needs a later hearsay than the service imports: upgrade it`);
     if (this.#knowsNames(operation, args)) return;
     if (known.arguments.every(({ name, required }) => !required || Object.hasOwn(args, name)))
       return;

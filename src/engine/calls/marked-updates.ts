@@ -6,7 +6,7 @@ import type { Service } from '../service/define.js';
 
 /** Only a device needs the mark, and a device shows only causal updates. */
 export const acceptsMark = (service: Service, operation: string): boolean =>
-  service.scopes?.followsMark === true && service.orderingOf(operation) === 'causal';
+  service.scopes !== undefined && service.orderingOf(operation) === 'causal';
 
 /** Returns the same object unless the update has a mark that it may have. Any other mark is an unknown argument. */
 export const argumentsForSchema = (

@@ -1,5 +1,5 @@
 /**
- * Bounds LIKE and GLOB, and ranks functions, through SQLite's own structures in the module's memory, because no exported function can.
+ * Bounds LIKE and GLOB through SQLite's own structures in the module's memory, because no exported function can.
  * The offsets are those of SQLite 3.54 in 32-bit WebAssembly. Both builds are pinned, and tests cover them.
  */
 
@@ -10,9 +10,6 @@ import { type Memory, type Table, wasm } from './webassembly.js';
 /** Offsets in `sqlite3_context` and `FuncDef`. */
 const CONTEXT_FUNCTION = 4;
 const [FUNCTION_DATA, FUNCTION_CODE, FUNCTION_NAME] = [8, 16, 32];
-
-/** The offset of `mDbFlags` in `sqlite3`, and its flag `DBFLAG_PreferBuiltin`. */
-const [CONNECTION_FLAGS, PREFER_BUILTIN] = [24, 2];
 
 const ENCODER = new TextEncoder();
 
@@ -57,12 +54,6 @@ export function boundPatterns(module: PatternModule): void {
   const bounded: SqlFunction = (context, count, values) =>
     isTooDeep(context, values) ? refuse(module, context) : match(context, count, values);
   table.set(index, asWasmFunction(bounded));
-}
-
-/** Makes a connection use SQLite's own function if an extension has one with the same name. */
-export function preferBuiltins({ buffer }: Memory, connection: number): void {
-  const flags = new Uint8Array(buffer, connection + CONNECTION_FLAGS, 1);
-  flags[0] = (flags[0] as number) | PREFER_BUILTIN;
 }
 
 const runsOf = (wildcard: number, pattern: Uint8Array): number =>

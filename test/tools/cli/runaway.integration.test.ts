@@ -15,7 +15,7 @@ const NUMBERS = 'WITH RECURSIVE c (i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM c
 const query = (run) => ({ about: 'A query', args: z.object({}), run });
 export default defineService({
   name: 'runaway', version: 1,
-  tables: { notes: { key: { id: z.string() } } },
+  schema: { causal: 'CREATE TABLE notes (id TEXT PRIMARY KEY) WITHOUT ROWID' },
   queries: {
     count: query((db) => db.get('SELECT count(*) AS n FROM notes').n),
     endlessSql: query((db) => db.get(NUMBERS + ' SELECT count(*) FROM c')),
@@ -26,7 +26,7 @@ export default defineService({
   updates: {
     add: { about: 'Adds', ordering: 'causal', logs: 'call', args: z.object({ isGreedy: z.boolean().optional() }),
       apply(db, { isGreedy }, { id }) {
-        db.put('notes', { id });
+        db.run('INSERT INTO notes VALUES (?)', [id]);
         for (const all = []; isGreedy; ) all.push(new Array(10000).fill(all.length));
       } },
     label: { about: 'Also generates a value', ordering: 'causal', apply() {},

@@ -4,15 +4,16 @@ import { headingOf, rowListOf, type RowTexts } from '../../../base/rows/row-list
 import { ID_DIGITS } from '../../../base/rows/row-set.js';
 import type { RowValue } from '../../../base/rows/rows-query.js';
 import { valueNamer } from '../../../engine/merged/sent-layout.js';
-import type { Scope, ScopeTable } from '../../../engine/merged/scope.js';
+import type { ScopeTable } from '../../../engine/merged/scope.js';
 import type { ImageSchema } from '../../group-schema.js';
 import { type Image, keyInGroup, type Step } from '../../storage/row-changes.js';
+import type { DeclaredScope } from './earlier-shapes.js';
 
 /** `table` is an index into the scope's tables. */
 type PositionalRow = readonly [id: string, table: number, ...values: RowValue[]];
 
 /** Returns a `RowList` as JSON. The rows keep their ids. */
-function namedPut(put: string, { tables }: Scope): string {
+function namedPut(put: string, { tables }: DeclaredScope): string {
   const namers = tables.map(({ layout, columns }) => valueNamer(layout, columns));
   const rows = (JSON.parse(put) as PositionalRow[]).map(([id, at, ...values]): RowTexts => {
     const { table, keys } = tables[at] as ScopeTable;
@@ -23,13 +24,13 @@ function namedPut(put: string, { tables }: Scope): string {
   return rowListOf(rows);
 }
 
-export const namedStep = (step: Step, scope: Scope): Step => ({
+export const namedStep = (step: Step, scope: DeclaredScope): Step => ({
   ...step,
   put: `[${namedPut(step.put, scope)}]`,
   removedKeys: step.removedKeys.map((key) => namedKey(key, scope)),
 });
 
-export function namedImage(image: Image, scope: Scope): Image {
+export function namedImage(image: Image, scope: DeclaredScope): Image {
   const schema: ImageSchema = { sqlDigest: '', scopes: { [scope.name]: scope.layout.tables } };
   const lines = image.ids
     .split('\n')
@@ -37,7 +38,7 @@ export function namedImage(image: Image, scope: Scope): Image {
   return { ...image, ids: lines.join('\n'), schema: JSON.stringify(schema) };
 }
 
-function namedKey(key: string, { tables }: Scope): string {
+function namedKey(key: string, { tables }: DeclaredScope): string {
   const [at, ...values] = JSON.parse(key) as [number, ...RowValue[]];
   return keyInGroup(0, JSON.stringify([tables[at]?.table.name, ...values]));
 }

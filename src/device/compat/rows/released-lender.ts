@@ -6,6 +6,7 @@ import type { CachedAnswer } from '../../../offline/log/state.js';
 import type { Step } from '../../storage/row-changes.js';
 import { type LentLog, RowLog } from '../../storage/row-log.js';
 import type { RowStorage } from '../../storage/row-storage.js';
+import { type DeclaredScope, withShape } from './earlier-shapes.js';
 import { namedImage, namedStep } from './positional-rows.js';
 
 /** Returns null unless the page knows the shape in which that release has declared the scope. */
@@ -15,7 +16,7 @@ export function releasedLender(
   scope: Scope,
   { args }: CachedAnswer,
 ): { readonly layouts: ScopeLayouts; openLog(): LentLog } | null {
-  const declared = scope.withShape(args['shape']);
+  const declared = withShape(scope, String(args['shape']));
   if (declared === undefined) return null;
   return {
     layouts: { [declared.name]: declared.layout },
@@ -33,6 +34,6 @@ export function releasedLender(
   };
 }
 
-function* namedSteps(steps: readonly Step[], scope: Scope): Generator<Step> {
+function* namedSteps(steps: readonly Step[], scope: DeclaredScope): Generator<Step> {
   for (const step of steps) yield namedStep(step, scope);
 }
