@@ -27,7 +27,7 @@ function* commandLines(page: string): Generator<readonly [command: string, rest:
     const [, words] = /\.\/launch\.sh(.*)/.exec(line) ?? [];
     if (words !== undefined) yield ['up', words];
     const [, command, rest = ''] = /^ *(?:\$ )?hearsay ([a-z][a-z-]*)(.*)/.exec(line) ?? [];
-    if (command !== undefined) yield [command, rest];
+    if (command !== undefined) yield [command, rest.replace(/ && .*/, '')];
   }
 }
 

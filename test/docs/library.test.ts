@@ -40,6 +40,9 @@ function membersOf(name: string, source: string): string[] {
   return Array.from(body.matchAll(/^ {2}(?:readonly )?(\w+)[?:(<]/gm), ([, member = '']) => member);
 }
 
+/** These fields concern only the data of earlier releases, and so belong to upgrades.md. */
+const FOR_OLD_DATA = ['edition', 'editionSince', 'opensOldData'];
+
 describe(PAGE, () => {
   it('has every name that the library exports, and no other', () => {
     const entries = ['src/index.ts', 'src/client/exports.ts', 'src/testing.ts'];
@@ -61,7 +64,8 @@ describe(PAGE, () => {
   for (const [heading, interfaces] of Object.entries(INTERFACES)) {
     it(`lists the members of ${interfaces.join(', ')} under "${heading}"`, () => {
       const members = interfaces.flatMap((name) => membersOf(name, source));
-      expect(new Set(namesUnder(heading))).to.deep.equal(new Set(members));
+      const current = members.filter((member) => !FOR_OLD_DATA.includes(member));
+      expect(new Set(namesUnder(heading))).to.deep.equal(new Set(current));
     });
   }
 
