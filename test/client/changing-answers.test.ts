@@ -48,13 +48,13 @@ describe('answers that change', () => {
     [state, problem, asked, tookMs] = [1, null, 0, 1];
   });
 
-  it('are told once each; while nothing moves hardly anybody is asked', async () => {
+  it('are told once each; while nothing moves nobody is asked', async () => {
     const answers = watch();
     expect(await valueOf(answers.next())).to.equal(1);
     const next = answers.next();
     change(1);
     await wait(60_000);
-    expect(asked).to.be.within(3, 14);
+    expect(asked).to.equal(2);
     change({ a: 2 });
     expect(await valueOf(next)).to.deep.equal({ a: 2 });
   });

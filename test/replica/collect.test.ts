@@ -237,7 +237,7 @@ describe('collecting the update log (A13)', () => {
     expect(code).to.equal('OVERLOADED');
     expect(message).to.equal(
       'rm-1 holds 4 updates and accepts no more until its cluster has formed from --members; ' +
-        'upgrade all replicas and front ends',
+        'wait until all members are in sync',
     );
   });
 });

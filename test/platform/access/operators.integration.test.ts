@@ -91,7 +91,6 @@ const MESSAGE_ROWS: Record<string, readonly [Rank, Message?]> = {
   'client-lookup': ['client', { ...call, kind: 'client-lookup', operation: 'set' }],
   'get-time': ['client', { kind: 'get-time', requestId: 1, user: '' }],
   'renew-token': ['client'],
-  follow: ['client'],
   unwatch: ['client'],
   'abort-query': ['client'],
   'status-request': ['client'],

@@ -47,7 +47,7 @@ describe('a cluster that begins with a backup', () => {
       .add(full, 'visits', 'visitor-late')
       .catch((error: unknown) => error);
     expect(refusal).to.have.property('message').that.contains('accepts no more');
-    expect(refusal).to.have.property('message').that.contains('upgrade all replicas');
+    expect(refusal).to.have.property('message').that.contains('has formed from --members');
 
     const { state, database } = decodeSnapshot(await backupOf(full));
     for (const machine of fixed) await world.kill(machine);
@@ -56,7 +56,7 @@ describe('a cluster that begins with a backup', () => {
     const restored = { clusterId: 'old', past: pastOf(state) };
     founder.initial = { stateHash: 'restored', database, restored };
     await world.start(founder, { founds: true });
-    expect(founder.storage.present?.identity.clusterId).to.match(/^old\.[a-z0-9]+$/);
+    expect(founder.storage.present?.identity.clusterId).to.match(/^old\.[a-z0-9]+-[a-z0-9]+$/);
     await world.start(joiner);
     await world.until('the other one is a member', () => joiner.isMember);
     // Sent again, it is answered, and changes nothing, whoever is asked.

@@ -18,7 +18,7 @@ function answer(bytes: Uint8Array, download: SnapshotDownload): SnapshotPart {
   const { resume } = download.request;
   const offset = resume?.hash === hash ? resume.offset : 0;
   const piece = bytes.subarray(offset, offset + PIECE);
-  return { kind: 'snapshot-part', hash, size: bytes.length, offset, bytes: piece };
+  return { kind: 'snapshot-part', hash, size: bytes.length, offset, bytes: piece, digest: hash };
 }
 
 describe('SnapshotDownload', () => {

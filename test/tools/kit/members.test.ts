@@ -108,14 +108,9 @@ for (const [name, run] of Object.entries(KITS)) {
       expect(await run({ begin, makeUpdate }).catch(String)).to.include('join in `begin`');
     });
 
-    it('passes the second argument only to a workload with begin', async () => {
-      const withDefault = (_: unknown, update: unknown = create) => update;
-      const withOptional = (_: unknown, update?: unknown) => update ?? create;
-      for (const makeUpdate of [withDefault, withOptional])
-        expect((await run({ makeUpdate } as Flats)).updates).to.be.above(0);
+    it('passes the second argument also to a workload without begin', async () => {
       const makeUpdate: Flats['makeUpdate'] = (_, done) => (done('create'), create);
-      expect(await run({ makeUpdate }).catch(String)).to.include('the workload has `begin`');
-      expect((await run({ makeUpdate, begin: [] })).updates).to.be.above(0);
+      expect((await run({ makeUpdate })).updates).to.be.above(0);
     });
   });
 }

@@ -44,7 +44,7 @@ export class SnapshotDownload {
    * Adds a piece, and returns the snapshot once it is complete. If the piece does not fit or the hash is wrong,
    * discards the download and throws INVALID.
    */
-  take({ hash, size, offset, bytes, digest = hash }: SnapshotPart): ByteSource | null {
+  take({ hash, size, offset, bytes, digest }: SnapshotPart): ByteSource | null {
     // A member that has another snapshot starts at offset 0.
     if (offset === 0) {
       this.close();
