@@ -234,7 +234,7 @@ describe('the roll-out of a service', function () {
       if (message.kind !== 'hello' || !('signature' in message) || !earlier.has(message.name))
         return message;
       const content = JSON.parse(strFromU8(inflateSync(message.signature as Uint8Array))) as object;
-      const signature = deflateSync(strToU8(JSON.stringify({ ...content })));
+      const signature = deflateSync(strToU8(JSON.stringify({ ...content, edition: 2 })));
       return { ...message, signature };
     };
     await begin(1, { wrapTransport: (_, inner) => new TappedTransport(inner, { change }) });
