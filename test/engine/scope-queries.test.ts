@@ -6,6 +6,7 @@ import type { Arguments } from '../../src/engine/contract/contract.js';
 import { Engine } from '../../src/engine/engine.js';
 import { openSqlDatabase } from '../../src/engine/sqlite/sql-database.js';
 import { defineService, refuse } from '../../src/index.js';
+import { inWorlds } from '../world/world.js';
 
 const team = z.string();
 const titles = { args: z.object({ team }), run: () => ['Salaries'] };
@@ -14,6 +15,7 @@ const service = defineService({
   name: 'issues',
   tables: {
     issues: { key: { team, id: z.string() } },
+    banned: { key: { user: z.string() } },
     drafts: { key: { user: z.string(), id: z.string() } },
   },
   scopes: {
@@ -21,7 +23,8 @@ const service = defineService({
       by: ['team'],
       tables: ['issues'],
       queries: ['list', 'search', 'withDrafts'],
-      allow(_db, key, { user }) {
+      allow(db, key, { user }) {
+        if (db.get('SELECT 1 FROM banned WHERE user = ?', [user]) !== undefined) return false;
         if (user === 'eve') refuse('not for eve');
         return user === 'eve' || user.endsWith(`@${key['team']}`);
       },
@@ -48,7 +51,13 @@ const service = defineService({
     },
     forGuests: titles,
   },
-  updates: {},
+  updates: {
+    ban: {
+      ordering: 'causal',
+      args: z.object({ user: z.string() }),
+      apply: (db, row) => db.put('banned', row),
+    },
+  },
 });
 
 describe("a scope's query at a replica", () => {
@@ -95,4 +104,24 @@ describe("a scope's query at a replica", () => {
   it('leaves a query that names no scope to the rule', () => {
     expect(read('bob', 'forGuests', { team: 'north' }).kind).to.equal('value');
   });
+});
+
+describe("the watch of a scope's query", () => {
+  it("gets no run of another user, and ends when `allow` withdraws the caller's right", () =>
+    inWorlds([1], { service, frontends: 1 }, async (world) => {
+      const watchOf = async (user: string) =>
+        (await world.client([], { user })).watchQuery('list', { team: 'north' });
+      const [fay, bob] = [await watchOf('fay@north'), await watchOf('bob')];
+      const codeOf = (next: Promise<unknown>): Promise<string> =>
+        next.then(
+          () => 'answered',
+          ({ code }: { code: string }) => code,
+        );
+      const first = await world.until(Promise.all([fay.next(), bob.next()].map(codeOf)));
+      expect(first).to.deep.equal(['answered', 'UNAUTHORIZED']);
+      const next = codeOf(fay.next());
+      const admin = await world.client([], { user: 'admin' });
+      await world.until(admin.update('ban', { user: 'fay@north' }));
+      expect(await world.until(next)).to.equal('UNAUTHORIZED');
+    }));
 });
