@@ -39,14 +39,23 @@ export function questionOf(state: StoreState, clockMs: number): Question {
   return { tracks, seeks, clockMs };
 }
 
-/** Returns whether the answer includes each sought update. A forgotten update counts as included, so it never shows twice. */
+/**
+ * Whether the replica has forgotten a sought update. Its prediction could then show the update twice, and its omission could
+ * hide an update that the store is about to send again. So the answer is useless until the sender has settled that update.
+ */
+export const forgetsSought = (reply: Answered, { seeks, clockMs }: Question): boolean =>
+  seeks.some(({ body }, at) => {
+    const stampMs = body?.stamp.physicalMs ?? clockMs;
+    const isKnown = reply.found?.[at] === true || fateIn(reply, at, stampMs) !== 'unknown';
+    return !isKnown && stampMs < clockMs - MEMORY_MS;
+  });
+
+/** Returns whether the answer includes each sought update. */
 export function foundIn(reply: Answered, { seeks, clockMs }: Question): Record<number, boolean> {
   const found: Record<number, boolean> = {};
   for (const [at, { n, body }] of seeks.entries()) {
-    const stampMs = body?.stamp.physicalMs ?? clockMs;
-    const fate = fateIn(reply, at, stampMs);
-    const isForgotten = fate === 'unknown' && stampMs < clockMs - MEMORY_MS;
-    const isFound = fate === 'executed' || isForgotten || reply.found?.[at];
+    const fate = fateIn(reply, at, body?.stamp.physicalMs ?? clockMs);
+    const isFound = fate === 'executed' || reply.found?.[at];
     if (isFound !== undefined) found[n] = isFound;
   }
   return found;

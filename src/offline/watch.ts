@@ -10,7 +10,7 @@ import { QueryPace } from '../platform/runtime/query-pace.js';
 import type { Answered, Arguments, ClientQuery, Failed } from '../wire/messages.js';
 import { isConnected, ownAnswer, seenIn, type TabContext } from './context.js';
 import { keysInAllVersions } from './converted-answers.js';
-import { foundIn, type Question, questionOf } from './inclusion.js';
+import { forgetsSought, foundIn, type Question, questionOf } from './inclusion.js';
 import { writtenForm } from './log/logged-values.js';
 import {
   type Asked,
@@ -271,7 +271,9 @@ export class Watch {
       const { digest } = held;
       const written = writtenForm(held, text, journal.state.answers.get(key));
       this.#arriving = { digest, after };
-      const cached = await this.#cache(asked, question, written, reply, seenIn(reply, past));
+      const isUsable = !forgetsSought(reply, question);
+      const cached =
+        isUsable && (await this.#cache(asked, question, written, reply, seenIn(reply, past)));
       this.#arriving = null;
       // Holding the log's copy saves memory, and speeds up the next comparison.
       const logged = journal.state.answers.get(key)?.logged;
@@ -279,7 +281,8 @@ export class Watch {
       if (cached === true) this.#reply = { connection, atMs, settled, digest, error: null };
       else if (cached !== false) fail(cached);
       // An answer that says nothing about the open updates would be no better if asked for again at once.
-      else if ((seeks.length === 0 ? reply.includes : reply.found) === undefined) this.#askLater();
+      else if (!isUsable || (seeks.length === 0 ? reply.includes : reply.found) === undefined)
+        this.#askLater();
       else this.#isStale = true;
     }
     if (this.#reply !== earlier && this.hasEnded) this.#requests.ended = this.#requests.begun;

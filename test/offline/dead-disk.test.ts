@@ -1,4 +1,4 @@
-/** A store whose done updates have died with a branch's disk (rule K13). */
+/** A store whose done updates have died with their only disk (rule K13). */
 
 import { expect } from 'chai';
 import type { StoredIdentity } from '../../src/server/storage/memory-storage.js';
@@ -104,6 +104,36 @@ describe("a store whose updates have died with a branch's disk", function () {
       SITES,
     ));
 
+  for (const [title, reopens] of [
+    ['sends those again that a branch without a link has had for days', false],
+    ['keeps those across a summary of the log', true],
+  ] as const)
+    it(title, () =>
+      Scene.play(
+        [
+          open,
+          sellAlone(300),
+          2 * DAY_MS,
+          sellAlone(300),
+          async (scene) => {
+            if (!reopens) return;
+            await tab.store.close();
+            tab = await scene.open({ site: 'br-1' });
+          },
+          loseDisk,
+          replace,
+          DAY_MS / 12,
+          DAY_MS / 12,
+          async (scene) => {
+            await scene.drained(tab);
+            expect(tab.store.status.get()).to.deep.include({ failed: [], lost: [] });
+            expect(await scene.item()).to.include({ sold: 601 });
+          },
+        ],
+        SITES,
+      ),
+    );
+
   it('counts those whose contents a logout has erased', () =>
     Scene.play(
       [
@@ -179,5 +209,74 @@ describe("a store whose updates have died with a branch's disk", function () {
         },
       ],
       SITES,
+    ));
+});
+
+describe('a store whose update a member has acknowledged alone', function () {
+  this.timeout(60_000);
+  const OTHERS = ['rm-1', 'rm-2'];
+  const ONE_FRONTEND = { replicas: 3, frontends: 1 };
+
+  async function sellAtLoneMember(scene: Scene): Promise<Tab> {
+    const tab = await scene.open();
+    await scene.world.pause(2000);
+    for (const name of OTHERS) await scene.world.crash(name);
+    const outcome = await tab.store.outcome(await tab.store.update('sell', TEA));
+    expect(outcome).to.include({ outcome: 'done', copies: 1 });
+    return tab;
+  }
+
+  async function loseMember({ world }: Scene): Promise<void> {
+    await world.crash('rm-3');
+    world.loseDisk('rm-3');
+    await Promise.all(OTHERS.map((name) => world.startReplica(name)));
+    await world.pause(5000);
+  }
+
+  async function expectSold(scene: Scene, tab: Tab, sold: number): Promise<void> {
+    await scene.world.startReplica('rm-3');
+    await scene.world.pause(60_000);
+    expect(tab.store.status.get()).to.deep.include({ pending: [], failed: [], lost: [] });
+    expect(await scene.item()).to.include({ sold });
+  }
+
+  it('sends it again on the same connection, also behind a later update', () =>
+    Scene.play(async (scene) => {
+      const tab = await sellAtLoneMember(scene);
+      await loseMember(scene);
+      await tab.store.update('sell', TEA);
+      await expectSold(scene, tab, 2);
+    }, ONE_FRONTEND));
+
+  it('sends it again at its next opening', () =>
+    Scene.play(async (scene) => {
+      await (await sellAtLoneMember(scene)).store.close();
+      await loseMember(scene);
+      await expectSold(scene, await scene.open(), 1);
+    }, ONE_FRONTEND));
+
+  it('sends nothing again, and stops asking, once the update has a second copy', () =>
+    Scene.play(async (scene) => {
+      const { world } = scene;
+      const tab = await sellAtLoneMember(scene);
+      await Promise.all(OTHERS.map((name) => world.startReplica(name)));
+      await world.pause(20_000);
+      const questions = (): number => tab.sent.filter(({ kind }) => kind === 'client-query').length;
+      const asked = questions();
+      await world.crash('rm-3');
+      world.loseDisk('rm-3');
+      await expectSold(scene, tab, 1);
+      expect([tab.sentUpdates.length, questions()]).to.deep.equal([1, asked]);
+    }, ONE_FRONTEND));
+
+  it('asks only once if the cluster has no other member', () =>
+    Scene.play(
+      async (scene) => {
+        const tab = await scene.open();
+        await tab.store.update('sell', TEA);
+        await scene.world.pause(60_000);
+        expect(tab.sent.filter(({ kind }) => kind === 'client-query')).to.have.length(1);
+      },
+      { replicas: 1, frontends: 1 },
     ));
 });

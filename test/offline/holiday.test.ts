@@ -8,6 +8,8 @@ import { DAY_MS, Scene, type Tab } from './scene.js';
 const TEA = { item: 'tea' };
 const SMALL = { replicas: 2, frontends: 1, snapshotEvery: 1 };
 
+const FORGOTTEN = { kind: 'absent', result: null, copies: 0 } as const;
+
 type Calls = (store: Tab['store']) => Promise<string>[];
 
 let ids: string[];
@@ -89,38 +91,44 @@ describe('a store that returns after weeks', function () {
     ['sales', sales, { sold: 20 }],
     ['a created item', created, { label: 'new' }],
   ] as const)
-    it(`shows ${title} that one replica has forgotten, once another proves that they never arrived`, () =>
-      Scene.play(
-        [
-          leaveAfter(calls, false),
-          90 * DAY_MS,
-          workAndRestart,
-          async (scene) => {
-            const tab = scene.newTab();
-            tab.loses = ['failed'];
-            tab.change = (message) =>
-              message.kind === 'answered' && message.receipts !== undefined
-                ? {
-                    ...message,
-                    receipts: { ...message.receipts, sinceMs: scene.world.scheduler.wallMs() },
-                  }
-                : message;
-            await scene.open({}, tab);
-            const shown = tab.watch();
-            await scene.becomes('an answer', () => shown.at(-1)?.guarantee === 'fresh');
-            expect(shown.at(-1)?.value).not.to.include(item);
-            // The sender now gets true receipts, and the watch gets no further answer.
-            tab.loses = [];
-            tab.change = (message) =>
-              message.kind === 'answered' && message.includes !== undefined
-                ? { kind: 'pong', serial: 0 }
-                : message;
-            for (const id of ids) expect(await tab.store.outcome(id)).to.include(done);
-            expect(shown.at(-1)?.value).to.include(item);
-          },
-        ],
-        SMALL,
-      ));
+    for (const arrives of [false, true])
+      it(`always shows ${title} once that one replica has forgotten, and another knows as ${arrives ? 'done' : 'void'}`, () =>
+        Scene.play(
+          [
+            async (scene) => {
+              const tab = await scene.open();
+              const shown = tab.watch();
+              await scene.becomes('an answer', () => shown.at(-1)?.guarantee === 'fresh');
+              await tab.store.close();
+            },
+            leaveAfter(calls, arrives),
+            90 * DAY_MS,
+            workAndRestart,
+            async (scene) => {
+              const tab = scene.newTab();
+              let forgetfulAnswers = 0;
+              // The sender learns nothing yet, and the watch asks a replica that has forgotten the store.
+              tab.loses = ['failed', 'updated'];
+              tab.change = (message) => {
+                if (message.kind !== 'answered' || message.receipts === undefined) return message;
+                forgetfulAnswers++;
+                const updates = message.receipts.updates.map(() => FORGOTTEN);
+                const sinceMs = scene.world.scheduler.wallMs();
+                const found = updates.map(() => false);
+                return { ...message, found, receipts: { ...message.receipts, updates, sinceMs } };
+              };
+              await scene.open({}, tab);
+              const shown = tab.watch();
+              await scene.becomes('two answers', () => forgetfulAnswers >= 2);
+              tab.loses = [];
+              tab.change = (message) => message;
+              for (const id of ids) expect(await tab.store.outcome(id)).to.include(done);
+              await scene.becomes('an answer', () => shown.at(-1)?.guarantee === 'fresh');
+              for (const { value } of shown) expect(value).to.include(item);
+            },
+          ],
+          SMALL,
+        ));
 
   it('gets the refusal of a forced update', () =>
     Scene.play(

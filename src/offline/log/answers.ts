@@ -7,7 +7,7 @@ import { LIMITS } from '../../base/limits.js';
 import { learn } from '../../timestamp/past.js';
 import type { Arguments } from '../../wire/messages.js';
 import type { QueuedUpdate } from '../api.js';
-import { doneAfter, serialOf } from './done.js';
+import { doneAfter } from './done.js';
 import { aheadIn } from '../inclusion.js';
 import { readValue } from './logged-values.js';
 import {
@@ -16,6 +16,7 @@ import {
   type EntryOf,
   frozen,
   see,
+  serialOf,
   settledOf,
   type StoreState,
   timestampOf,

@@ -5,10 +5,12 @@ import { orElse } from '../../base/or-else.js';
 import { keepAnswer } from './answers.js';
 import { withTimesOfOlderTabs } from './call-times.js';
 import { restored, summarized, type SummarizedAnswer } from './logged-values.js';
+import { loneCopiesOf, noteAcknowledged, setOlderLone } from './lone-copies.js';
 import {
   type Authorship,
   type CachedAnswer,
   claimedOf,
+  type Done,
   emptyStore,
   type Entry,
   type EntryOf,
@@ -22,11 +24,12 @@ import {
   type StoreState,
 } from './state.js';
 
-export const NEWEST_FORMAT = 7;
+export const NEWEST_FORMAT = 8;
 
 /** Release 3ff2e899 reads format 1, 0.2.0 format 2, 0.3.0 format 3, 0.4.0 format 4, 0.5.0 format 5, and 0.6.0 format 6. Their tabs work until an entry needs more, and then ask for a reload. */
 function formatOf(entry: Entry | Summary): StoreState['format'] {
   if (entry.kind === 'summary') return entry.format ?? 1;
+  if ('hasOlder' in entry) return 8;
   if ('rewinds' in entry || 'replacedBy' in entry) return 7;
   if (entry.kind === 'queue' && (entry.replaces ?? entry.isFixed) !== undefined) return 6;
   if (entry.kind === 'retry' && entry.goesLast === true) return 5;
@@ -64,14 +67,15 @@ type LaterField =
   | 'replaced'
   | 'settled'
   | 'doneRuns'
+  | 'sharedUpTo'
+  | 'olderLone'
   | 'scopeLostAt'
   | 'lost';
 
+type DerivedField = 'answerBytes' | 'scopeAnswers' | 'lastLone' | 'olderLoneBytes';
+
 interface Summary
-  extends Omit<
-      StoreState,
-      'past' | 'answers' | 'answerBytes' | 'scopeAnswers' | 'waiting' | 'repeats' | LaterField
-    >,
+  extends Omit<StoreState, 'past' | 'answers' | 'waiting' | 'repeats' | DerivedField | LaterField>,
     Partial<Pick<StoreState, LaterField>> {
   readonly kind: 'summary';
   readonly waiting?: readonly (readonly [n: number, reason: Reason])[];
@@ -82,13 +86,25 @@ interface Summary
   readonly answers: readonly (readonly [key: string, answer: SummarizedAnswer])[];
 }
 
-type StoredItems = [format: unknown, entry: Entry | Summary, writer?: number, difference?: Entry];
+type StoredItems = [
+  format: unknown,
+  entry: Entry | Summary,
+  writer?: number,
+  difference?: Entry | null,
+  olderLone?: Done[],
+];
 
 /**
  * `writer` lets a tab recognize its own text among equal entries of other tabs. An earlier release writes and reads only
  * the first two items, so a difference follows as the fourth.
  */
 export function entryText(entry: Entry | Summary, writer = 0): string {
+  if (entry.kind === 'summary') {
+    // A tab that does not know this list would copy it into its own summaries, even after a logout.
+    const { olderLone = [], ...summary } = entry;
+    const rest = olderLone.length === 0 ? [] : [null, olderLone];
+    return JSON.stringify([formatOf(entry), summary, writer, ...rest]);
+  }
   if (entry.kind !== 'answer' || 'text' in entry)
     return JSON.stringify([formatOf(entry), entry, writer]);
   // This report concerns no claim and no update. It only adds the answer's timestamp to the older tab's session.
@@ -98,7 +114,7 @@ export function entryText(entry: Entry | Summary, writer = 0): string {
 }
 
 export function summaryText(state: StoreState): string {
-  const { answerBytes: _, scopeAnswers: __, ...rest } = state;
+  const { answerBytes: _, scopeAnswers: __, lastLone: ___, olderLoneBytes: ____, ...rest } = state;
   const answers = [...state.answers].flatMap(([key, answer]) => {
     const text = jsonOf(answer.value);
     return text === undefined ? [] : [[key, summarized(inFormat(state, answer), text)] as const];
@@ -131,15 +147,17 @@ export function readEntry(text: string): (Entry | Summary) & Authorship {
   let format: unknown;
   let entry: Entry | Summary;
   let writer: number | undefined;
-  let difference: Entry | undefined;
+  let difference: StoredItems[3];
+  let olderLone: StoredItems[4];
   try {
-    [format, entry, writer, difference] = JSON.parse(text) as StoredItems;
+    [format, entry, writer, difference, olderLone] = JSON.parse(text) as StoredItems;
   } catch (cause) {
     const message =
       'the offline storage is damaged: save a copy, then delete the storage, which loses its unsent updates';
     throw new HearsayError('UNAVAILABLE', message, { cause, retriable: false });
   }
-  if ([1, 2, 3, 4, 5, 6, NEWEST_FORMAT].includes(format as number)) {
+  if ([1, 2, 3, 4, 5, 6, 7, NEWEST_FORMAT].includes(format as number)) {
+    if (entry.kind === 'summary' && olderLone !== undefined) return { ...entry, olderLone };
     const isFromOlderTab = writer === undefined && entry.kind !== 'summary';
     return isFromOlderTab ? { ...entry, isFromOlderTab } : (difference ?? entry);
   }
@@ -155,7 +173,9 @@ export function stateOf(summary: Summary): StoreState {
   if (state.format === 1)
     for (const pending of claimedOf(state)) pending.claim = isClaimed ? state.claims : undefined;
   for (const { update } of state.pending) frozen(update);
-  for (const settled of [...state.failed, ...state.done]) frozen(settled);
+  for (const settled of [...state.failed, ...state.olderLone, ...state.done]) frozen(settled);
+  setOlderLone(state, state.olderLone);
+  for (const done of loneCopiesOf(state)) noteAcknowledged(state, done);
   for (const [key, answer] of answers) keepAnswer(state, key, fromFormat(state, restored(answer)));
   return state;
 }

@@ -8,6 +8,7 @@ import { exclude } from './answers.js';
 import { takeCallTime } from './call-times.js';
 import { remember } from './done.js';
 import { describeIfFailed, fail, failureOfDependant, list } from './failures.js';
+import { noteShared } from './lone-copies.js';
 import {
   type Attempt,
   type Authorship,
@@ -127,11 +128,12 @@ function setBody(pending: Pending, body: Body): void {
 /** Applies the attempts of one claim, and passes each acknowledged update to `onDone`. */
 export function report(
   state: StoreState,
-  { era, claim: serial, attempts, passes, areUnrelated, isAtBranch }: EntryOf<'report'>,
+  { era, claim: serial, attempts, passes, areUnrelated, isAtBranch, sharedUpTo }: EntryOf<'report'>,
   onDone: (done: Done) => void,
 ): void {
   for (const pending of claimedOf(state)) if (pending.claim === serial) pending.claim = undefined;
   if (era !== state.era) return;
+  if (sharedUpTo !== undefined) noteShared(state, sharedUpTo);
   let isBehind = false;
   const done: Pending[] = [];
   for (const attempt of attempts) {
@@ -140,7 +142,7 @@ export function report(
     if (pending === undefined || serial <= (pending.renewedAt ?? 0)) continue;
     if (attempt.kind === 'void') {
       Object.assign(pending, UNSENT, { claim: undefined, renewedAt: state.claims });
-      // Another replica may have forgotten the update, so its answer has counted the update as included.
+      // The stored answers of earlier releases count a forgotten update as included.
       exclude(state, attempt.n);
       isBehind = true;
       continue;

@@ -103,7 +103,7 @@ export function rankAfterRestore(state: StoreState): (lost: Done) => Rank {
     ...state.done.map(({ n }) => n),
     ...state.doneRuns.map(({ last }) => last),
   );
-  const overtakers = state.done.map(overtakerOf);
+  const overtakers = [...state.olderLone, ...state.done].map(overtakerOf);
   for (const [n, open] of openIn(state)) {
     if (open.rank !== undefined && n > lastKept) open.rank = {};
     if (open.rank?.most !== undefined) overtakers.push({ n, stamp: open.rank.most });

@@ -1,4 +1,4 @@
-/** Asks the cluster which of the store's done updates it has, after a restore or the loss of a branch's disk (rules A29, K13). */
+/** Asks the cluster which of the store's done updates it has, after a restore, and while they have one copy (rules A29, K13). */
 
 import { HearsayError } from '../../base/errors.js';
 import type { SessionId } from '../../base/ids.js';
@@ -10,9 +10,18 @@ import type { StoreReceipt } from '../../wire/receipts.js';
 import { isConnected, type TabContext } from '../context.js';
 import { fateIn } from './fates.js';
 import { seek } from './receipts.js';
-import { type Done, type DoneRun, MEMORY_MS, noPast, sessionIn } from '../log/state.js';
+import { type Done, type DoneRun, MEMORY_MS, noPast, serialOf, sessionIn } from '../log/state.js';
+import { hasLoneCopies, loneCopiesOf } from '../log/lone-copies.js';
 
 const RETRY_MS = 1000;
+/** The pause between two questions about updates with one copy. */
+const COPIES_MS = 5000;
+
+interface Finding {
+  readonly fate: StoreReceipt['kind'];
+  /** The cluster has the update, but the loss of one disk could still take it away. */
+  readonly isLone: boolean;
+}
 
 interface Sought {
   readonly session: SessionId;
@@ -33,6 +42,10 @@ export class LossCheck {
   #error: HearsayError | null = null;
   /** The latest connection on which the updates of branches were sought. */
   #checked = 0;
+  /** The latest connection on which the store has looked for updates with one copy. */
+  #watched = 0;
+  #asking: Promise<void> | null = null;
+  #copiesTimer: TimerHandle | null = null;
 
   constructor(context: TabContext) {
     this.#context = context;
@@ -44,13 +57,40 @@ export class LossCheck {
   }
 
   advance(): void {
-    if (this.isDue && this.#timer === null) this.#running ??= this.#run();
+    if (!this.isDue) this.#watchCopies();
+    else if (this.#timer === null) this.#running ??= this.#run();
+  }
+
+  /** A member can lose its disk while the connection lasts. The outbox goes on meanwhile, because other members serve. */
+  #watchCopies(): void {
+    const { journal, link, scheduler } = this.#context;
+    if (this.#asking !== null || !isConnected(this.#context)) return;
+    const isNewConnection = this.#watched !== link.connections;
+    this.#watched = link.connections;
+    if (!hasLoneCopies(journal.state)) return;
+    if (isNewConnection) return this.#askForCopies();
+    this.#copiesTimer ??= scheduler.after(COPIES_MS, () => {
+      this.#copiesTimer = null;
+      if (isConnected(this.#context) && !this.isDue) this.#askForCopies();
+    });
+  }
+
+  #askForCopies(): void {
+    this.#asking ??= this.#checkCopies(false)
+      .catch((error: unknown) => {
+        if (!(error instanceof HearsayError)) throw error;
+      })
+      .finally(() => {
+        this.#asking = null;
+        this.#context.onChange();
+      });
   }
 
   /** Call it after the link has closed. */
   async close(): Promise<void> {
-    await this.#running;
+    await Promise.all([this.#running, this.#asking]);
     this.#timer?.cancel();
+    this.#copiesTimer?.cancel();
   }
 
   /** A branch's front end ends with its disk, so each such loss is followed by a new connection. */
@@ -64,7 +104,7 @@ export class LossCheck {
   async #run(): Promise<void> {
     const { scheduler, journal, onChange } = this.#context;
     try {
-      await (journal.state.isRestored ? this.#checkRestore() : this.#checkBranches());
+      await (journal.state.isRestored ? this.#checkRestore() : this.#checkCopies(true));
       this.#error = null;
     } catch (error) {
       if (!(error instanceof HearsayError)) throw error;
@@ -78,28 +118,33 @@ export class LossCheck {
     onChange();
   }
 
-  /** The answer covers the store's dependencies, so it waits for an update that a branch may still send. */
-  async #checkBranches(): Promise<void> {
+  /**
+   * Sends lost updates again, and notes which updates have a second copy. The answer covers the store's dependencies, so it
+   * waits for an update that an absent replica may still send. Unless `isWhole`, the search ends at an update that is still alone.
+   */
+  async #checkCopies(isWhole: boolean): Promise<void> {
     const { journal, link } = this.#context;
-    const { era, doneRuns } = journal.state;
-    const past = { ...journal.state.past };
+    const { era, doneRuns, olderLone, lastLone, sharedUpTo: sharedBefore } = journal.state;
+    const [past, unsought] = [{ ...journal.state.past }, loneCopiesOf(journal.state)];
+    const [ownRuns, older] = [doneRuns.map((run) => ({ ...run })), new Set(olderLone)];
     const { connections } = link;
-    const unshared = journal.state.done.filter(
-      (each) => each.copies < 2 && each.logical !== undefined,
-    );
-    const runs = await this.#lostEndsOf(doneRuns, past);
-    const lost: number[] = [];
-    // Each update has followed the earlier ones, so the search ends at a part that is whole.
-    for (let isWhole = false; !isWhole && unshared.length > 0; ) {
-      const part = unshared.splice(-LIMITS.soughtUpdates);
-      const fates = await this.#seek(part.map(soughtOf), past);
-      const absent = part.filter((_, at) => fates[at] === 'absent');
-      lost.push(...absent.map(({ n }) => n));
-      isWhole = absent.length === 0;
+    const lost: Done[] = [];
+    let firstLone: Done | undefined;
+    while (unsought.length > 0 && (isWhole || firstLone === undefined || lost.length > 0)) {
+      const part = unsought.splice(0, LIMITS.soughtUpdates);
+      const findings = await this.#seek(part.map(soughtOf), past);
+      lost.push(...part.filter((_, at) => findings[at]?.fate === 'absent'));
+      firstLone ??= part.find((_, at) => findings[at]?.isLone);
     }
+    const runs = isWhole || lost.length > 0 ? await this.#lostEndsOf(ownRuns, past) : [];
     if (link.connections !== connections) return;
-    if (lost.length + runs.length > 0) await journal.append({ kind: 'resend', era, lost, runs });
-    this.#checked = connections;
+    const sharedUpTo = firstLone === undefined ? lastLone : serialOf(firstLone) - 1;
+    if (lost.length + runs.length > 0) {
+      const age = lost.some((done) => older.has(done)) && ({ hasOlder: true } as const);
+      await journal.append({ kind: 'resend', era, lost: lost.map(({ n }) => n), runs, ...age });
+    } else if (sharedUpTo > sharedBefore)
+      await journal.append({ kind: 'report', era, claim: -1, attempts: [], sharedUpTo });
+    if (isWhole) this.#checked = this.#watched = connections;
   }
 
   /** Every replica began with the backup, so any replica can answer. */
@@ -109,7 +154,7 @@ export class LossCheck {
     const { connections } = link;
     const done = journal.state.done.map(soughtOf);
     const runs = await this.#lostEndsOf(journal.state.doneRuns, noPast());
-    const fates = await this.#seek(done, noPast());
+    const fates = (await this.#seek(done, noPast())).map(({ fate }) => fate);
     // The link may have moved to yet another cluster.
     if (link.connections !== connections) return;
     const lastFoundMs = Math.max(
@@ -133,9 +178,9 @@ export class LossCheck {
       open.length > 0;
       open = open.filter(({ first, lostFrom }) => first < lostFrom)
     ) {
-      const fates = await this.#seek(open, past);
+      const findings = await this.#seek(open, past);
       for (const [at, search] of open.entries()) {
-        if (fates[at] === 'absent') search.lostFrom = search.n;
+        if (findings[at]?.fate === 'absent') search.lostFrom = search.n;
         else search.first = search.n + 1;
         search.n = Math.floor((search.first + search.lostFrom) / 2);
       }
@@ -145,22 +190,25 @@ export class LossCheck {
     );
   }
 
-  async #seek(updates: readonly Sought[], past: Past): Promise<StoreReceipt['kind'][]> {
+  async #seek(updates: readonly Sought[], past: Past): Promise<Finding[]> {
     const { link, scheduler } = this.#context;
-    const fates: StoreReceipt['kind'][] = [];
-    while (fates.length < updates.length) {
-      const part = updates.slice(fates.length, fates.length + LIMITS.soughtUpdates);
+    const findings: Finding[] = [];
+    while (findings.length < updates.length) {
+      const part = updates.slice(findings.length, findings.length + LIMITS.soughtUpdates);
       const reply = await seek(this.#context, part, past);
       if (reply.kind === 'failed') throw errorOf(reply);
       const forgottenMs = (link.clockMs ?? scheduler.wallMs()) - MEMORY_MS;
+      // The only member of a cluster will get no second copy.
+      const needed = link.frontend?.isAtBranch !== true && reply.receipts?.members === 1 ? 1 : 2;
       for (const [at, { stampMs }] of part.entries()) {
         const isFound = reply.found?.[at];
-        const fate = isFound === true ? 'executed' : fateIn(reply, at, stampMs);
-        fates.push(
-          fate === 'unknown' && isFound === false && stampMs > forgottenMs ? 'absent' : fate,
-        );
+        const known = isFound === true ? 'executed' : fateIn(reply, at, stampMs);
+        const isRecent = isFound === false && stampMs > forgottenMs;
+        const fate = known === 'unknown' && isRecent ? 'absent' : known;
+        const copies = Math.max(1, reply.receipts?.updates[at]?.copies ?? 1);
+        findings.push({ fate, isLone: fate === 'executed' && copies < needed });
       }
     }
-    return fates;
+    return findings;
   }
 }

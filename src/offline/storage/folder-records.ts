@@ -54,7 +54,8 @@ export function outlineAfter(before: Outline, position: number, text: string): O
     const updates = entry.pending.length + entry.failed.length;
     return { ...next, session: entry.session, updates, renumberings: next.renumberings + 1 };
   }
-  if (HARMLESS.includes(entry.kind)) return next;
+  if (HARMLESS.includes(entry.kind) || (entry.kind === 'report' && entry.sharedUpTo !== undefined))
+    return next;
   const renumberings = next.renumberings + (entry.kind === 'retry' ? 1 : 0);
   return { ...next, decisions: next.decisions + 1, renumberings };
 }
