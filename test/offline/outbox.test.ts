@@ -9,6 +9,7 @@ import { between, cut } from '../world/crowd.js';
 import { PLACES } from '../world/updates/places.js';
 import { DAY_MS, errorOf, Scene, type Tab } from './scene.js';
 import { shopOf } from './shop.js';
+import { withoutProof } from '../../src/wire/lookup-proof.js';
 
 const TEA = { item: 'tea' };
 const NEVER = new Promise<void>(() => {});
@@ -439,7 +440,9 @@ describe('the outbox', function () {
         isUp = true;
         await scene.drained(tab);
         expect(tab.failed).to.deep.equal(['move refused INVALID']);
-        expect(tab.sentUpdates.map(({ args }) => args)).to.deep.equal([{ code: 'a', town: 'Ayr' }]);
+        expect(tab.sentUpdates.map(({ args }) => withoutProof(args))).to.deep.equal([
+          { code: 'a', town: 'Ayr' },
+        ]);
       },
       { service: PLACES, outside },
     );
@@ -598,8 +601,8 @@ describe('the outbox', function () {
 
   it('refuses a storage of a newer format by name, and leaves it unchanged', () =>
     Scene.play(async (scene) => {
-      await scene.device.open().exchange(0, ['[8,{}]']);
-      expect(await errorOf(scene.open())).to.match(/^VERSION: the offline storage has format 8/);
+      await scene.device.open().exchange(0, ['[9,{}]']);
+      expect(await errorOf(scene.open())).to.match(/^VERSION: the offline storage has format 9/);
       expect(scene.device.entries).to.have.length(1);
     }));
 });

@@ -4,6 +4,7 @@ import { expect } from 'chai';
 import { makeComponents } from '../../lab/sim/components.js';
 import { FAULT_KINDS } from '../../lab/sim/faults.js';
 import { BRANCH_FAULTS } from '../../lab/sim/faults/branches.js';
+import type { FaultKind } from '../../lab/sim/faults/fault.js';
 import type { Plan } from '../../lab/sim/plan.js';
 import { playSeed } from '../../lab/sim/play.js';
 import { resultOf, Summary } from '../../lab/sim/summary.js';
@@ -16,6 +17,25 @@ const PLAN: Partial<Plan> = {
   ...{ hasBuiltInKv: true, hasTickets: false, hasTransactions: false },
   ...{ devices: 4, awayDays: 21, hasRestore: true },
   faults: FAULT_KINDS.filter(({ name }) => /^(lost frames|slow network)$/.test(name)),
+};
+
+const lostLoneMember: FaultKind = {
+  name: 'lost disk of a lone member',
+  replicasAtLeast: 3,
+  losesDisk: true,
+  async strike(scene) {
+    const { world } = scene;
+    const host = scene.pickReplicaHost();
+    if (host === undefined) return false;
+    const others = world.replicas.filter((other) => other !== host);
+    for (const other of others) await other.crash();
+    await world.pause(2500);
+    const isStruck = host.driver !== null && scene.takeDiskLoss(host);
+    await host.crash();
+    if (isStruck) host.loseDisk();
+    for (const each of [...others, host]) await scene.bringUp(each);
+    return isStruck;
+  },
 };
 
 const SEEDS = { least: 5, most: 20 };
@@ -71,6 +91,23 @@ describe('simulated devices', function () {
       summary.add(resultOf(report));
     }
     expect(summary.figures.offline).to.include.keys('sent again after a lost disk');
+  });
+
+  it('send an update again if it has died with the disk of a lone member (rule K13)', async () => {
+    const plan = { ...PLAN, replicas: 3, branches: 0, hasRows: false, faults: [lostLoneMember] };
+    const components = await makeComponents();
+    let resends = 0;
+    for (let seed = 1; seed <= SEEDS.most && resends < 3; seed++) {
+      const report = await playSeed(seed, components, {
+        trace: false,
+        plan: { ...plan, loadMs: 8000, awayDays: 0, hasRestore: false },
+      });
+      expect(report.problems, `seed ${seed}`).to.deep.equal([]);
+      const summary = new Summary();
+      summary.add(resultOf(report));
+      resends += Number('sent again after a lost disk' in summary.figures.offline);
+    }
+    expect(resends).to.equal(3);
   });
 
   it('open with the last stored answer, if a failed read has kept a later answer from the storage', async () => {

@@ -30,6 +30,8 @@ export class Screen {
   /** The tab knows the queue up to this position. */
   #known: number;
   #confirmed: Set<MarkUpdate> | null;
+  /** Updates that have left the screen while they had one copy. Their second attempt shows only in a later answer. */
+  readonly #goneAlone = new Set<MarkUpdate>();
   readonly #seenAfterResend = new Set<MarkUpdate>();
 
   constructor(name: string, ledger: Ledger, device: DeviceRecord) {
@@ -69,7 +71,10 @@ export class Screen {
       this.#suspect(`a ${guarantee} answer without a connection`);
     this.#checkQueue(marks, status);
     for (const update of this.#confirmed ?? []) {
-      const isBeforeResend = update.wasResent && !this.#seenAfterResend.has(update);
+      if (update.key in marks) this.#goneAlone.delete(update);
+      else if (update.copies < 2) this.#goneAlone.add(update);
+      const isBeforeResend =
+        this.#goneAlone.has(update) || (update.wasResent && !this.#seenAfterResend.has(update));
       if (!(update.key in marks))
         this.#suspect(`an older answer, without ${update.key}`, {
           mayBeLost: [update],
@@ -130,7 +135,13 @@ export class Screen {
       if (update.wasRefusedInOrder) continue;
       const isExcused = (): boolean =>
         update.failure !== null || (update.isRefusable && update.failures.length > 0);
-      this.#suspect(`a state without its own ${update.key}`, { mayBeLost: [update], isExcused });
+      // A slow tab may reach the answer that lacks a lost update only after another tab has sent that update again.
+      const isBeforeResend = update.wasResent && this.#resends < this.#device.resends;
+      this.#suspect(`a state without its own ${update.key}`, {
+        mayBeLost: [update],
+        isExcused,
+        isBeforeResend,
+      });
     }
   }
 
