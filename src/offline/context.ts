@@ -54,6 +54,3 @@ export const operationOf = (
   { update }: Pending,
 ): OperationDescription | undefined =>
   link.frontend?.operations.find(({ name }) => name === update.operation);
-
-export const asksOutside = (operation: OperationDescription | undefined): boolean =>
-  operation?.hasLookup === true && operation.onlyGenerates !== true;

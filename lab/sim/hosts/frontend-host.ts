@@ -1,6 +1,6 @@
 /** A front end's machine. It keeps nothing that outlives the process. */
 
-import { keyOf } from '../../../src/platform/access/shared-keys.js';
+import { keyOf, sealsOf } from '../../../src/platform/access/shared-keys.js';
 import { frontendName, type Name } from '../../../src/base/ids.js';
 import type { WrapTransport } from '../../../src/server/process/both-servers.js';
 import type { Scheduler } from '../../../src/platform/ports/scheduler.js';
@@ -85,7 +85,7 @@ export function newFrontend(
     {
       ...{ transport, service, outside },
       // Like a branch with a credential, every third front end lacks the shared key.
-      lookupKeys: () => (/[0369]$/.test(name) ? [] : SHARED_KEYS),
+      seals: sealsOf(() => (/[0369]$/.test(name) ? [] : SHARED_KEYS)),
       scheduler: withTurnsOf(surroundings.frontendTurnMs, scheduler),
       random: random.child(name),
       keepConnected: surroundings.keepConnected(name, transport, scheduler),

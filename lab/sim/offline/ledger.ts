@@ -176,6 +176,9 @@ export class Ledger {
         if (message.kind === 'failed' && isLackOfRoom(message)) this.count('met a full quota');
         if (message.kind === 'failed' && (isLackOfRoom(message) || message.code === 'EXPIRED'))
           update.metStall = true;
+        // A courier repeats a prepared update by itself, also after the only copy is lost.
+        if (message.kind === 'updated' && update.device === null && update.copies === 1)
+          update.wasResent = true;
         if (message.kind === 'updated') update.copies = Math.max(update.copies, message.copies);
         else if (message.definite) update.doubts.delete(attempt);
         else update.hasIndefiniteError = true;

@@ -30,8 +30,6 @@ export class Screen {
   /** The tab knows the queue up to this position. */
   #known: number;
   #confirmed: Set<MarkUpdate> | null;
-  /** Updates that have left the screen while they had one copy. Their second attempt shows only in a later answer. */
-  readonly #goneAlone = new Set<MarkUpdate>();
   readonly #seenAfterResend = new Set<MarkUpdate>();
 
   constructor(name: string, ledger: Ledger, device: DeviceRecord) {
@@ -71,10 +69,7 @@ export class Screen {
       this.#suspect(`a ${guarantee} answer without a connection`);
     this.#checkQueue(marks, status);
     for (const update of this.#confirmed ?? []) {
-      if (update.key in marks) this.#goneAlone.delete(update);
-      else if (update.copies < 2) this.#goneAlone.add(update);
-      const isBeforeResend =
-        this.#goneAlone.has(update) || (update.wasResent && !this.#seenAfterResend.has(update));
+      const isBeforeResend = update.wasResent && !this.#seenAfterResend.has(update);
       if (!(update.key in marks))
         this.#suspect(`an older answer, without ${update.key}`, {
           mayBeLost: [update],

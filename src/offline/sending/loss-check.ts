@@ -130,11 +130,12 @@ export class LossCheck {
     const { connections } = link;
     const lost: Done[] = [];
     let firstLone: Done | undefined;
-    while (unsought.length > 0 && (isWhole || firstLone === undefined || lost.length > 0)) {
+    while (unsought.length > 0) {
       const part = unsought.splice(0, LIMITS.soughtUpdates);
       const findings = await this.#seek(part.map(soughtOf), past);
       lost.push(...part.filter((_, at) => findings[at]?.fate === 'absent'));
       firstLone ??= part.find((_, at) => findings[at]?.isLone);
+      if (!isWhole && firstLone !== undefined && lost.length === 0) break;
     }
     const runs = isWhole || lost.length > 0 ? await this.#lostEndsOf(ownRuns, past) : [];
     if (link.connections !== connections) return;

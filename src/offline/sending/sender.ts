@@ -6,14 +6,14 @@
 
 import { HearsayError } from '../../base/errors.js';
 import { LIMITS } from '../../base/limits.js';
-import type { OperationDescription } from '../../base/operation-description.js';
+import { asksOutside, type OperationDescription } from '../../base/operation-description.js';
 import { isLackOfRoom } from '../../compat/wording.js';
 import type { TimerHandle } from '../../platform/ports/scheduler.js';
 import { Backoff } from '../../platform/runtime/retry.js';
 import type { StoreOptions } from '../api.js';
 import { nextBatch, type Passing } from './batches.js';
 import { BEHIND_RIVAL } from './call-order.js';
-import { asksOutside, isConnected, operationOf, type TabContext } from '../context.js';
+import { isConnected, operationOf, type TabContext } from '../context.js';
 import { AWAITS_UPGRADE, BEHIND_FORCED, Delivery, type Setback } from './delivery.js';
 import { inDoubt, type Pending } from '../log/state.js';
 import type { UpdateJudge } from './update-judge.js';

@@ -6,6 +6,7 @@
 import { createHash, createHmac, randomBytes, timingSafeEqual } from 'node:crypto';
 import { assert } from '../../base/assert.js';
 import { HearsayError } from '../../base/errors.js';
+import type { Seals } from '../ports/seals.js';
 
 export interface SharedKey {
   /** Identifies the key without revealing the secret. */
@@ -71,3 +72,9 @@ export function isSeal(text: string, key: SharedKey, texts: readonly string[]): 
   const [given, right] = [text, seal(key, texts)].map((each) => Buffer.from(each));
   return given?.length === right?.length && timingSafeEqual(given as Buffer, right as Buffer);
 }
+
+/** The newest key signs, and all keys count. */
+export const sealsOf = (keys: () => readonly SharedKey[]): Seals => ({
+  make: (texts) => (keys().length === 0 ? null : seal(signingKey(keys()), texts)),
+  matches: (text, texts) => keys().some((key) => isSeal(text, key, texts)),
+});

@@ -2,9 +2,8 @@
 
 import type { SessionId } from '../../base/ids.js';
 import { LIMITS } from '../../base/limits.js';
-import type { OperationDescription } from '../../base/operation-description.js';
-import { isSeal, seal, type SharedKey, signingKey } from '../../platform/access/shared-keys.js';
 import type { Scheduler } from '../../platform/ports/scheduler.js';
+import type { Seals } from '../../platform/ports/seals.js';
 import { ZERO_STAMP } from '../../timestamp/stamp.js';
 import { bodyDigest } from '../../wire/digest.js';
 import { LOOKUP_PROOF, withoutProof } from '../../wire/lookup-proof.js';
@@ -15,30 +14,18 @@ const PURPOSE = 'hearsay-lookup';
 
 type Call = Pick<ClientLookup, 'operation' | 'args' | 'user'>;
 
-export const asksOutside = ({ hasLookup, onlyGenerates }: OperationDescription): boolean =>
-  hasLookup && onlyGenerates !== true;
-
-/** Returns the arguments that the caller may choose. */
-export function givenIn(operation: OperationDescription, args: Arguments): Arguments {
-  const isGiven = (name: string): boolean =>
-    operation.arguments.some((each) => each.name === name) ||
-    operation.formerArguments?.includes(name) === true;
-  return Object.fromEntries(Object.entries(args).filter(([name]) => isGiven(name)));
-}
-
 const digestOf = ({ operation, args, user }: Call): string =>
   bodyDigest(operation, withoutMark(withoutProof(args)), user, ZERO_STAMP, '' as SessionId);
 
 export class FoundValues {
   readonly #scheduler: Scheduler;
-  readonly #keys: () => readonly SharedKey[];
+  readonly #seals: Seals | undefined;
   /** When this front end has found each result, by its digest, oldest first. */
   readonly #foundAtMs = new Map<string, number>();
 
-  /** `keys` are those that the front ends share, if there are any. */
-  constructor(scheduler: Scheduler, keys: () => readonly SharedKey[]) {
+  constructor(scheduler: Scheduler, seals?: Seals) {
     this.#scheduler = scheduler;
-    this.#keys = keys;
+    this.#seals = seals;
   }
 
   /** Remembers the result of a lookup. */
@@ -52,11 +39,9 @@ export class FoundValues {
 
   /** Returns the arguments in a form that the other front ends believe too. */
   withProof(call: Call): Arguments {
-    const keys = this.#keys();
-    if (keys.length === 0) return call.args;
     const time = String(Math.floor(this.#scheduler.wallMs()));
-    const signature = seal(signingKey(keys), [PURPOSE, time, digestOf(call)]);
-    return { ...call.args, [LOOKUP_PROOF]: `${time}.${signature}` };
+    const seal = this.#seals?.make([PURPOSE, time, digestOf(call)]) ?? null;
+    return seal === null ? call.args : { ...call.args, [LOOKUP_PROOF]: `${time}.${seal}` };
   }
 
   /** Whether a recent lookup has found exactly these arguments for this user. */
@@ -64,10 +49,9 @@ export class FoundValues {
     const digest = digestOf(call);
     if (this.#isRecent(this.#foundAtMs.get(digest) ?? Number.NaN)) return true;
     const proof = call.args[LOOKUP_PROOF];
-    const [time = '', signature = ''] = typeof proof === 'string' ? proof.split('.') : [];
+    const [time = '', seal = ''] = typeof proof === 'string' ? proof.split('.') : [];
     return (
-      this.#isRecent(Number(time)) &&
-      this.#keys().some((key) => isSeal(signature, key, [PURPOSE, time, digest]))
+      this.#isRecent(Number(time)) && this.#seals?.matches(seal, [PURPOSE, time, digest]) === true
     );
   }
 

@@ -2,7 +2,11 @@
 
 import { HearsayError, reasonOf } from '../../base/errors.js';
 import { LIMITS } from '../../base/limits.js';
-import type { OperationDescription } from '../../base/operation-description.js';
+import {
+  asksOutside,
+  givenIn,
+  type OperationDescription,
+} from '../../base/operation-description.js';
 import type { Rejection } from '../../log/update-form.js';
 import type { Scheduler } from '../../platform/ports/scheduler.js';
 import type { LinkId } from '../../platform/runtime/links.js';
@@ -10,7 +14,7 @@ import { withoutProof } from '../../wire/lookup-proof.js';
 import { type ClientAnswer, refusalOf } from './admission.js';
 import { type Draft, rejected } from './body-maker.js';
 import type { Callers } from './callers.js';
-import { asksOutside, type FoundValues, givenIn } from './found-values.js';
+import type { FoundValues } from './found-values.js';
 import type { FrontendLookups } from './lookups.js';
 
 export interface GuardedUpdate {

@@ -5,11 +5,11 @@ import type { Name } from '../../base/ids.js';
 import type { Random } from '../../base/random.js';
 import type { FrontendEffect, FrontendEvent } from '../../frontend/events.js';
 import type { FrontendState } from '../../frontend/state.js';
-import type { SharedKey } from '../../platform/access/shared-keys.js';
 import type { Discovery } from '../../platform/ports/discovery.js';
 import type { ControlProcess } from '../../platform/ports/disturbance.js';
 import type { EventSink } from '../../platform/ports/event-sink.js';
 import type { Scheduler } from '../../platform/ports/scheduler.js';
+import type { Seals } from '../../platform/ports/seals.js';
 import type {
   Connection,
   HttpAnswer,
@@ -61,8 +61,8 @@ export interface FrontendComponents {
   readonly service: Service;
   /** The world outside the cluster, for the service's lookups. */
   readonly outside: Outside;
-  /** The keys with which front ends vouch for lookups to each other (rule A50). @default none */
-  readonly lookupKeys?: () => readonly SharedKey[];
+  /** With these, front ends vouch for lookups to each other (rule A50). */
+  readonly seals?: Seals;
   readonly sink: EventSink;
   /** The process's errors of service code, for the console. @default a list of the driver's own */
   readonly faults?: RecentFaults;
@@ -150,7 +150,7 @@ export function partsOf(components: FrontendComponents, init: FrontendInit, core
   const moves = new Moves(components.scheduler);
   const { zone = null, control = null } = init;
   const versionsOf = rollout.versionsOf.bind(rollout);
-  const found = new FoundValues(components.scheduler, components.lookupKeys ?? (() => []));
+  const found = new FoundValues(components.scheduler, components.seals);
   const takesProof = (client: LinkId): boolean =>
     core.cluster.leastFrontendProtocol >= PROOF_PROTOCOL &&
     (callers.get(client)?.kind !== 'socket' || links.protocolOf(client) >= PROOF_PROTOCOL);

@@ -7,7 +7,12 @@ import { assert } from '../../base/assert.js';
 import { HearsayError, type Reason } from '../../base/errors.js';
 import { numberOf } from '../../log/record.js';
 import { type FormAtFrontend, UNPARSED } from '../../log/update-form.js';
-import { NOW, type OperationDescription } from '../../base/operation-description.js';
+import {
+  asksOutside,
+  givenIn,
+  NOW,
+  type OperationDescription,
+} from '../../base/operation-description.js';
 import type { HttpAnswer, HttpRequest } from '../../platform/ports/transport.js';
 import { ChangingAnswers } from '../../platform/runtime/changing-answers.js';
 import { keyText, readSeen, type Seen, seenText } from '../../platform/runtime/session-text.js';
@@ -25,7 +30,6 @@ import { dataEvent, errorAnswer, eventStream, jsonAnswer } from './answers.js';
 import { changeStream } from './changes.js';
 import type { HttpOptions } from './request.js';
 import { withoutProof } from '../../wire/lookup-proof.js';
-import { asksOutside, givenIn } from '../frontend/found-values.js';
 import { expectKnownCluster, keyOf } from './idempotency-key.js';
 import { type UpdateIdentity, UpdateNumbers, type UpdateNumbersInit } from './sessions.js';
 

@@ -57,6 +57,6 @@ const limitsOf = (keepHistoryMs = 0, historyBytes = 0): HistoryLimits => ({
 /** A missing or damaged file has no limits. */
 async function readLimits(file: string): Promise<HistoryLimits> {
   const json = jsonIn(await readFile(file, 'utf8').catch(() => ''));
-  const { keepHistoryMs, historyBytes }: HistoryLimits = hasRightChecksum(json) ? Object(json) : {};
+  const { keepHistoryMs, historyBytes } = hasRightChecksum(json) ? (json as HistoryLimits) : {};
   return limitsOf(keepHistoryMs, historyBytes);
 }

@@ -55,7 +55,9 @@ describe('the stored history', () => {
 
   it("keeps its size and a branch's longer time, and takes a new limit", async () => {
     const open = (given = {}) =>
-      withHistoryLimits({ data, name: 'br-1', branch: true, ...given }, expect.fail);
+      withHistoryLimits({ data, name: 'br-1', branch: true, ...given }, (line) =>
+        expect.fail(line),
+      );
     const limits = { keepHistoryMs: 30 * DAY_MS, historyBytes: 2 ** 33 };
     await open(limits);
     expect(await open()).to.include(limits);
