@@ -90,9 +90,14 @@ describe('a fresh query', function () {
       ended(await world.until(put(caller, 1)), 'updated');
       await world.run(1000);
       const [holder, other] = scene.without(primary) as [ReplicaHost, ReplicaHost];
+      const writers = [caller, await scene.caller(), await scene.caller()];
       scene.cut([primary, holder], scene.without(primary, holder));
-      // The next view's first entry replaces only one of these two.
-      for (const value of [2, 3]) ended(await world.until(put(caller, value, 300)), 'unknown');
+      // The next view's first entry replaces only one of these. They must arrive together, because a trial waits for earlier commits.
+      primary.freeze();
+      const puts = writers.map((writer, at) => put(writer, 2 + at, 300));
+      await world.run(50);
+      primary.thaw();
+      for (const end of await world.until(Promise.all(puts))) ended(end, 'unknown');
       expect(scene.diskLog(holder).op).to.be.above(scene.diskLog(other).op + 1);
       // The primary would report that the entries are not committed, which the backup cannot know.
       scene.cutOneWay('fe-1', primary.name);
