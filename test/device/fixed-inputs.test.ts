@@ -317,8 +317,9 @@ describe('a logged call on a device', function () {
       expect(before.map(({ note }) => note)).to.deep.equal(Array(4).fill('edited'));
       await send();
       expect(await rows.query('all')).to.deep.equal(before);
-      const { value: first } = await (await rows.scene.client()).changes().next();
-      for (const args of [pending[0]?.args, first?.args])
+      const changes = [];
+      for await (const change of (await rows.scene.client()).changes()) changes.push(change);
+      for (const args of [pending[0]?.args, changes[0]?.args])
         expect(args).to.deep.equal({ ws: 'w', by: 'id' });
     }));
 

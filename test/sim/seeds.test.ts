@@ -137,7 +137,7 @@ describe('the simulator', function () {
   it("records the main workload's causal writes in a third of the seeds", () => {
     const recorded = drawn.filter((plan) => {
       const { recording } = simulatedServiceOf(plan, components).service;
-      return ['set', 'edit'].some((operation) => recording?.covers(operation));
+      return ['set', 'edit'].some((operation) => recording.covers(operation));
     });
     expect(recorded.length).to.be.at.least(drawn.length / 3);
   });

@@ -34,7 +34,7 @@ export class FeedAudit {
     const { name, version, recording } = world.service;
     const hasMetRelease = (): boolean => world.service.version > version;
     this.#consumer = new FeedConsumer({
-      isRecordedKv: name === 'kv' && recording?.covers('set') === true,
+      isRecordedKv: name === 'kv' && recording.covers('set'),
       hasMetRelease,
       random,
       pause,

@@ -154,7 +154,7 @@ describe('recording in a test', () => {
       },
     });
     const record = async ({ recording }: Service): Promise<unknown> =>
-      recording?.record('sell', { item: 'tea' }, { user: '', id: '', stamp: '' });
+      recording.record('sell', { item: 'tea' }, { user: '', id: '', stamp: '' });
     expect(await reportOf(limitingCalls(endless, record, 50))).to.contain(
       'apply of sell does not end',
     );

@@ -302,13 +302,13 @@ describe('the roll-out of a service', function () {
     });
 
     it('does not replay its own log with older code', async () => {
-      await update(await world.client(['fe-1'], { user: 'ann' }), 'reissue');
+      await update(await world.client(['fe-1'], { user: 'ann' }), 'refund');
       await world.run(1000);
       const host = world.replica('rm-3');
       await host.crash();
       host.service = firstTill;
       const error = await world.until(host.start().catch(String));
-      expect(error).to.include('VERSION: the log of rm-3 holds reissue');
+      expect(error).to.include('VERSION: the log of rm-3 holds refund');
     });
   });
 

@@ -81,10 +81,9 @@ export const firstTill = till(1, false);
 export const extendedTill = till(1, true);
 export const secondTill = till(2, true);
 
-/** Updates that only the later stages can execute, each with the words that name the obstacle. */
+/** Logged calls that only the later stages can execute, each with the words that name the obstacle. */
 export const NEW_UPDATES = [
   ['refund', {}, 'refund'],
-  ['reissue', {}, 'reissue'],
   ['sell', { discount: 10 }, 'sell with the argument discount'],
   ['sell', { items: [{ size: 'L' }] }, 'sell with the argument items[0].size'],
   ['sell', { paid: 'card' }, 'sell with this value of paid'],
