@@ -47,7 +47,7 @@ export const DISTANCE_MUTANTS: readonly Mutant[] = [
         (step) => (state, event) => (event.kind === 'round-trip' ? [] : step(state, event)),
       ),
     ],
-    test: { file: REGIONS, title: 'keeps those latencies while all regions write' },
+    test: { file: REGIONS, title: 'only to forced updates while all regions write' },
   },
   {
     id: 'distant-answer-accepted',

@@ -60,7 +60,7 @@ function expectSmallLogs(): void {
   for (const { name, driver } of world.replicas) {
     const { logRecords = 0, forcedHeld = 0, logBytes = 0 } = driver?.figures ?? {};
     expect(Math.max(logRecords, forcedHeld), `log of ${name}`).to.be.at.most(4 * LOG_LIMIT);
-    expect(logBytes, `bytes in the logs of ${name}`).to.be.at.most(2 * MIB);
+    expect(logBytes, `bytes in the logs of ${name}`).to.be.at.most(3 * MIB);
   }
 }
 

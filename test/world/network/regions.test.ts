@@ -49,7 +49,7 @@ describe('a cluster across regions', function () {
   }
 
   /** Each session mixes all kinds of requests, so each request depends on what the previous one has seen. */
-  async function expectGoals(region: number, clients: readonly Client[]): Promise<void> {
+  async function expectGoals(region: number, clients: readonly Client[], isBusy = false): Promise<void> {
     const times: Record<'update' | 'causal' | 'fresh' | 'forced', number[]> = {
       update: [],
       causal: [],
@@ -72,7 +72,8 @@ describe('a cluster across regions', function () {
     expect(percentile(times.causal, 0.9), seen).to.be.at.most(LOCAL_MS);
     expect(percentile(times.fresh, 0.5), seen).to.be.at.most(1.1 * ROUND_TRIP_MS);
     expect(percentile(times.fresh, 0.9), seen).to.be.at.most(ROUND_TRIP_MS + LOCAL_MS);
-    const consensusMs = (region === 1 ? 1 : 2) * ROUND_TRIP_MS;
+    // A busy primary begins a trial only after the commit of the last one (rule N6).
+    const consensusMs = ((region === 1 ? 1 : 2) + Number(isBusy)) * ROUND_TRIP_MS;
     expect(percentile(times.forced, 0.5), seen).to.be.at.most(consensusMs + LOCAL_MS);
   }
 
@@ -88,12 +89,12 @@ describe('a cluster across regions', function () {
       await world.until(expectGoals(region, await sessionsIn(region)));
   });
 
-  it('keeps those latencies while all regions write', async () => {
+  it('adds a round trip only to forced updates while all regions write', async () => {
     await start(PAIRS);
     const sessions = [await sessionsIn(1), await sessionsIn(2), await sessionsIn(3)];
     const stop = await writeEverywhere();
     await world.until(
-      Promise.all(sessions.map((clients, index) => expectGoals(index + 1, clients))),
+      Promise.all(sessions.map((clients, index) => expectGoals(index + 1, clients, true))),
     );
     await stop();
   });

@@ -15,7 +15,10 @@ describe('an update', function () {
 
   it('scenario 12: executes at all replicas or none if its front end dies between the two sends', async () => {
     const counts = new Set<number>();
-    await forSeeds(SEEDS, async (seed) => {
+    // The seed decides whether the first send survives the crash.
+    const seeds = Array.from({ length: 40 }, (_, at) => at + 1);
+    await forSeeds(seeds, async (seed) => {
+      if (seed > SEEDS.length && counts.size > 1) return;
       const world = await worldWithMortalFrontend(seed);
       const client = await world.client(['fe-1']);
       cut(world, between(['client-1'], ['fe-2']), null);
