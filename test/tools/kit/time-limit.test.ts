@@ -15,7 +15,7 @@ describe('a simulation of endless code', () => {
   const workload = { makeUpdate: () => ({ operation: 'note', args: {} }) };
   const CASES: readonly (readonly [Part, (db: Database) => unknown, string])[] = [
     ['run', inSql, 'the query read'],
-    ['apply', inSql, 'apply of note'],
+    ['apply', inScript, 'apply of note'],
     ['check', inScript, 'the check of note'],
     ['schema', inScript, 'a schema of'],
   ];

@@ -49,7 +49,11 @@ describe('a cluster across regions', function () {
   }
 
   /** Each session mixes all kinds of requests, so each request depends on what the previous one has seen. */
-  async function expectGoals(region: number, clients: readonly Client[], isBusy = false): Promise<void> {
+  async function expectGoals(
+    region: number,
+    clients: readonly Client[],
+    isBusy = false,
+  ): Promise<void> {
     const times: Record<'update' | 'causal' | 'fresh' | 'forced', number[]> = {
       update: [],
       causal: [],
