@@ -48,7 +48,7 @@ describe('a scope that begins on the device', function () {
         };
         for (const [query, lists] of Object.entries(all))
           for (const states of lists) {
-            await rows.agrees(states, query, { ws: 'new' });
+            await rows.agrees(states, query, { ws: 'new' }, 'ann');
             const since = states.slice(states.findIndex(({ value }) => value !== undefined));
             const lengths = since.map(
               ({ value }) => (value as unknown[] | undefined)?.length ?? -1,
@@ -71,7 +71,7 @@ describe('a scope that begins on the device', function () {
       const ann = await openCounter(rows, ['notes'], NEW);
       expect(ann.value()).to.have.length(1);
       await ann.send();
-      await rows.agrees(ann.states(), 'notes', { ws: 'new' });
+      await rows.agrees(ann.states(), 'notes', { ws: 'new' }, 'ann');
       await ann.call('leave');
       await rows.becomes(ann.states(), 'a refusal', isRefused);
       ann.tab.crash();

@@ -88,9 +88,11 @@ export class RowScene {
     await this.#client.update(operation, { ws: 'w', ...args });
   }
 
-  async query(operation: string, args: Args = {}): Promise<unknown> {
+  /** Asks as that other user, or as `user`. */
+  async query(operation: string, args: Args = {}, user?: string): Promise<unknown> {
+    const client = user === undefined ? this.#client : await this.scene.client(user);
     const options = { consistency: 'fresh' } as const;
-    return (await this.#client.query(operation, { ws: 'w', ...args }, options)).value;
+    return (await client.query(operation, { ws: 'w', ...args }, options)).value;
   }
 
   /** Restarts all processes with another version of the service. */
@@ -153,8 +155,13 @@ export class RowScene {
   }
 
   /** Waits until a query shows the cluster's answer, with no update predicted. */
-  async agrees(shown: readonly QueryState[], operation: string, args: Args = {}): Promise<void> {
-    const expected = JSON.stringify(await this.query(operation, args));
+  async agrees(
+    shown: readonly QueryState[],
+    operation: string,
+    args: Args = {},
+    user?: string,
+  ): Promise<void> {
+    const expected = JSON.stringify(await this.query(operation, args, user));
     await this.becomes(shown, `the answer ${expected}`, ({ value, guarantee, isOptimistic }) => {
       return JSON.stringify(value) === expected && guarantee !== 'cached' && !isOptimistic;
     });

@@ -169,8 +169,8 @@ export class Scene {
     return this.becomes('an empty outbox', () => store.status.get().pending.length === 0);
   }
 
-  async client() {
-    const { client } = this.world.newClient([], { user: 'bob' });
+  async client(user = 'bob') {
+    const { client } = this.world.newClient([], { user });
     await client.ready();
     return client;
   }
