@@ -411,8 +411,9 @@ describe('the queue of a page that has guessed its keys', function () {
           );
         }));
 
-      for (const state of ['sent', 'done'])
-        it(`lists ${edit} if the update with its key from ${by} was ${state} before`, () =>
+      for (const state of ['sent', 'done']) {
+        const kind = [edit, by, state].join('/');
+        it(`lists an edit whose row has got its write time as key: ${kind}`, () =>
           play(async (rows) => {
             await store(rows, by, state, edit);
             const before = await rows.query('all');
@@ -424,6 +425,7 @@ describe('the queue of a page that has guessed its keys', function () {
             ]);
             expect(await rows.query('all')).to.deep.equal(before);
           }));
+      }
     }
   }
 });

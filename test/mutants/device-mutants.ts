@@ -382,7 +382,7 @@ export const DEVICE_MUTANTS: readonly Mutant[] = [
         usesLostKey: () => () => false,
       }),
     ],
-    test: inFile('fixed-inputs', 'lists drop if the update'),
+    test: inFile('fixed-inputs', 'write time as key: drop/date/done'),
   },
   {
     id: 'edit-without-bases',

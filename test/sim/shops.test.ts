@@ -26,12 +26,18 @@ describe('simulated devices with predictions', function () {
 
   it('write only to the rows that their users have seen', async () => {
     const options = { trace: false, plan: PLAN };
-    const { problems, features } = await playSeed(1, await makeComponents(), options);
-    expect(problems).to.deep.equal([]);
-    expect(features).to.include.members([
+    const components = await makeComponents();
+    const missing = new Set([
       'edits of predicted rows',
       'edits of rows that got another key',
       'scopes begun on devices',
     ]);
+    // The schedule decides whether two devices take the same number.
+    for (let seed = 1; seed <= 8 && missing.size > 0; seed++) {
+      const { problems, features } = await playSeed(seed, components, options);
+      expect(problems, `seed ${seed}`).to.deep.equal([]);
+      for (const feature of features) missing.delete(feature);
+    }
+    expect([...missing]).to.deep.equal([]);
   });
 });
