@@ -10,7 +10,6 @@ const tables = { orders: { key: { ws: z.string(), id: z.string() }, columns: { c
 
 const service = defineService({
   name: 'shop',
-  edition: 3,
   tables,
   scopes: { all: { by: ['ws'], tables: ['orders'], queries: ['sum'], allow: () => true } },
   queries: {
