@@ -138,7 +138,7 @@ describe('the advice about a definition', () => {
     ],
     [
       { schema: chained },
-      '`check`, and set `foreignKeys: false`',
+      'if data exist already, set `foreignKeys: false`',
       { schema: chained, foreignKeys: false },
     ],
     [

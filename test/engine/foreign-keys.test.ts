@@ -3,6 +3,7 @@ import { z } from 'zod';
 import type { StateDatabase } from '../../src/platform/ports/database.js';
 import type { Schemas, ServiceDefinition } from '../../src/engine/contract/contract.js';
 import { defineService, type Service } from '../../src/engine/service/define.js';
+import { schemaHashOf } from '../../src/engine/sql/schema.js';
 import { openPagedDatabase } from '../../src/engine/sqlite/pages/paged-database.js';
 import { openSqlDatabase } from '../../src/engine/sqlite/sql-database.js';
 import { stampTextFrom } from '../../src/timestamp/stamp.js';
@@ -35,8 +36,9 @@ const notes = (changes: Changes = {}): Service =>
   });
 
 describe('foreign keys', () => {
-  it('get a warning unless the service decides', () => {
-    expect(notes().warnings?.join()).to.include('(tags to notes) are ignored');
+  it('are never ignored unasked', () => {
+    expect(() => notes()).to.throw(/\(tags to notes\) would be ignored.*`foreignKeys: true`/);
+    expect(() => notes({ schema: { causal: `${NOTES}; ${TAGS}` } })).to.throw('remove REFERENCES');
     const none = {
       forced: `CREATE TABLE tags ("references" TEXT PRIMARY KEY DEFAULT 'it references x') WITHOUT ROWID`,
     };
@@ -46,8 +48,9 @@ describe('foreign keys', () => {
   });
 
   it('change the schema hash only if they are enforced', () => {
-    expect(notes({ foreignKeys: false }).schemaHash).to.equal(notes().schemaHash);
-    expect(notes({ foreignKeys: true }).schemaHash).not.to.equal(notes().schemaHash);
+    const { schemaHash } = notes({ foreignKeys: false });
+    expect(schemaHash).to.equal(schemaHashOf('notes', 1, { forced: `${NOTES}; ${TAGS}` }));
+    expect(notes({ foreignKeys: true }).schemaHash).not.to.equal(schemaHash);
   });
 
   it('cannot be enforced on causal tables, or deferred', () => {
@@ -95,9 +98,10 @@ describe('foreign keys', () => {
         expect(db.all('SELECT * FROM tags')).to.have.length(0);
       });
 
-      it('stay ignored by default, and cannot be turned on for such data', async () => {
-        await restart(notes(), notes());
-        run(notes(), 'DELETE FROM notes');
+      it('stay ignored on request, and cannot be turned on for such data', async () => {
+        const service = notes({ foreignKeys: false });
+        await restart(service, service);
+        run(service, 'DELETE FROM notes');
         expect(db.all('SELECT * FROM tags')).to.have.length(1);
         expect(() => notes({ foreignKeys: true }).bringForward(db)).to.throw(
           '`foreignKeys: false`',

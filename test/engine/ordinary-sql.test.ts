@@ -1,4 +1,4 @@
-/** SQL and values as people write them. If a replay forbids a correction, the result stays and a message names the mistake. */
+/** SQL and values as people write them. A mistake fails new work. A stored call keeps its result, and a warning names the mistake. */
 
 import { expect } from 'chai';
 import { z } from 'zod';
@@ -9,9 +9,11 @@ import { defineService, type Service } from '../../src/engine/service/define.js'
 import { StatementWarnings } from '../../src/engine/execution/statement-warnings.js';
 import { proposeMigration } from '../../src/engine/releases/migration-proposal.js';
 import { rowsAsArrays } from '../../src/engine/sql/rows-as-arrays.js';
+import { fillTables } from '../../src/engine/service/fill-tables.js';
 import type { Database, StateDatabase } from '../../src/platform/ports/database.js';
 import { checkConvergence } from '../../src/tools/kit/check-convergence.js';
 import { ProcessEnvironment } from '../../src/tools/kit/environment.js';
+import { sourceOf } from './support.js';
 
 type Work = (db: Database) => unknown;
 
@@ -71,14 +73,16 @@ for (const isOnPages of [false, true]) {
 
     after(() => environment.close());
 
-    it('names each word in double quotes that is no column, once', () => {
-      const sql = `SELECT "id" FROM "posts" WHERE audience = "private" AND "visibleTo" <> ?`;
+    it('fails a query with a word in double quotes that is no column, and replays a stored call', () => {
+      const sql = `SELECT "id" FROM "posts" WHERE "visibleTo" <> ?`;
       for (const _ of [1, 2])
-        expect(read((db) => db.all(sql, ['x']))).to.deep.equal([{ id: 'diary' }]);
-      expect(warnings.map((line) => line.split(' is no column')[0])).to.have.members([
-        'in own.read, "private"',
-        'in own.read, "visibleTo"',
-      ]);
+        expect(() => read((db) => db.all(sql, ['x']))).to.throw(
+          'in own.read, "visibleTo" is no column',
+        );
+      expect(() => read((db) => rowsAsArrays(db, 'SELECT "audiense" FROM posts'))).to.throw(
+        '"audiense"',
+      );
+      expect(warnings).to.have.length(2);
       const decision = write((db) => db.run('UPDATE posts SET audience = "all"'));
       expect(decision).to.deep.equal({ kind: 'value', value: 1 });
       expect(warnings[2]).to.contain('in own.write, "all" is no column');
@@ -95,24 +99,38 @@ for (const isOnPages of [false, true]) {
       expect(warnings).to.deep.equal([]);
     });
 
-    it('names quoted text in a constraint, an index and a migration', () => {
-      const migrations = { 2: 'UPDATE posts SET audience = "audiense"' };
-      serviceWith({ version: 2, migrations }).bringForward(database);
-      const forced = `CREATE TABLE tags (id PRIMARY KEY CHECK ("di" <> '')) WITHOUT ROWID; CREATE UNIQUE INDEX "one" ON tags ("idd")`;
-      serviceWith({ schema: { forced } }).createTables(database);
-      expect(warnings.map((line) => line.split(' is no column')[0])).to.deep.equal([
-        'in a migration, "audiense"',
-        'in the schema of tags, "di"',
-        'in the schema of one, "idd"',
-      ]);
+    it('runs no migration, and founds nothing, with quoted text', async () => {
+      const migrating = (sql: string) => () =>
+        serviceWith({ version: 2, migrations: { 2: sql } }).bringForward(database);
+      const check = `CREATE TABLE tags (id PRIMARY KEY CHECK ("di" <> '')) WITHOUT ROWID`;
+      const index =
+        'CREATE TABLE tags (id PRIMARY KEY) WITHOUT ROWID; CREATE UNIQUE INDEX "one" ON tags ("idd")';
+      expect(migrating('UPDATE posts SET audience = "audiense"')).to.throw(
+        '"audiense" is no column',
+      );
+      expect(database.get('SELECT audience FROM posts')).to.deep.equal({ audience: 'private' });
+      for (const [forced, name] of [
+        [check, 'tags, "di"'],
+        [index, 'one, "idd"'],
+      ] as const) {
+        database.exec('DROP TABLE IF EXISTS tags');
+        const founding = fillTables(
+          serviceWith({ schema: { forced } }),
+          database,
+          sourceOf({}),
+          () => {},
+        );
+        expect(await founding.catch(String)).to.contain(`in the schema of ${name} is no column`);
+      }
     });
 
-    it('returns columns of one name as arrays, and warns if an object loses one', () => {
+    it('returns columns of one name as arrays, and fails a query if an object would lose one', () => {
       const sql = 'SELECT id, ? AS id FROM posts';
       expect(read((db) => rowsAsArrays(db, sql, [7]))).to.deep.equal([['diary', 7]]);
       expect(warnings).to.deep.equal([]);
-      expect(read((db) => db.get(sql, [7]))).to.deep.equal({ id: 7 });
-      expect(warnings.join()).to.contain('two columns are named id');
+      expect(() => read((db) => db.get(sql, [7]))).to.throw('two columns are named id');
+      expect(() => read((db) => db.all('SELECT * FROM posts a, posts b'))).to.throw('two columns');
+      expect(write((db) => db.get(sql, [7]))).to.deep.equal({ kind: 'value', value: { id: 7 } });
     });
 
     it('guards arrays like other rows', () => {
@@ -141,11 +159,13 @@ for (const isOnPages of [false, true]) {
       expect(asShown(message)).to.contain('pass the parameters as a list');
     });
 
-    it('warns if a parameter such as $2 gets another value than its number says', () => {
+    it('fails a query if a parameter such as $2 gets another value than its number says', () => {
       read((db) => db.get("SELECT $1 AS a, '$3' AS b, $2 AS c, $1 AS d, :name AS e", [1, 2, 3]));
       read((db) => db.get('SELECT ?2 AS a, ?1 AS b, $3 AS c', [1, 2, 3]));
       read((db) => db.get('SELECT $0 AS a, $1 AS b', [1, 2]));
       expect(warnings).to.deep.equal([]);
+      for (const sql of ['SELECT $2 AS a, $1 AS b', 'SELECT ? AS a, :1 AS b'])
+        expect(() => read((db) => db.get(sql, [1, 2]))).to.throw('gets parameter');
       const changed = write((db) =>
         db.run('UPDATE posts SET audience = $2 WHERE id = $1', ['diary', 'all']),
       );
@@ -254,15 +274,22 @@ describe('checkConvergence', () => {
     makeUpdate: () => ({ operation: 'write', args: {}, user: 'ann' }),
   };
 
-  it('names the mistakes of updates, and of queries that no promise asks', async () => {
+  it('fails for the mistake of an update', async () => {
     work = (db) => db.run('DELETE FROM posts WHERE "owner" = 1');
+    expect(await checkConvergence(serviceWith({}), workload).catch(String)).to.contain(
+      'own.write, "owner" is no column',
+    );
+  });
+
+  it('names the mistakes of queries that no promise asks', async () => {
+    work = (db) => db.run('DELETE FROM posts');
     const run = (db: Database): Json => db.all('SELECT * FROM posts WHERE "visibleTo" <> 1');
     const queries = {
       failing: { about, args, run: () => expect.fail() },
       shared: { about, args: z.object({ ids: z.array(z.int().min(9)) }), run },
     };
     const { warnings } = await checkConvergence(serviceWith({ queries }), workload);
-    expect(warnings?.join()).to.match(/own.write, "owner" is no column.*own.shared, "visibleTo"/);
+    expect(warnings?.join()).to.contain('own.shared, "visibleTo"');
   });
 
   it('adds the remedy to the stored error of an update', async () => {

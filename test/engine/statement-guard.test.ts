@@ -178,6 +178,7 @@ describe('statement guard', () => {
   it('looks at a statement once for each kind of access', () => {
     const explained: string[] = [];
     const counting: StateDatabase = Object.create(db, {
+      columnsOf: { value: (sql: string) => db.columnsOf?.(sql) },
       all: {
         value: (sql: string, params: readonly []) => {
           if (sql.startsWith('EXPLAIN')) explained.push(sql);

@@ -35,6 +35,7 @@ const ANSWER_BYTES_MAX = 64 * LIMITS.messageBytes;
 
 export class QueryReader {
   readonly shared = new SharedRuns();
+  readonly rounded: RoundedIntegers;
   readonly scopes: ScopeServer | undefined;
   /** Undefined if the service has no file column. */
   readonly fileMoves: FileMoves | undefined;
@@ -43,7 +44,6 @@ export class QueryReader {
   readonly #problems: Pick<ProblemLog, 'tellFault'>;
   readonly #supervisor: Pick<Supervisor, 'limit'>;
   readonly #bodies: Pick<UpdateBodies, 'argumentsOfCheck' | 'argumentsOf' | 'ownParse'>;
-  readonly #rounded: RoundedIntegers;
 
   constructor(
     service: Service,
@@ -61,7 +61,7 @@ export class QueryReader {
     this.scopes = service.scopes && new ScopeServer(service.scopes, database, scopeHost);
     const fileColumns = fileColumnsOf(service.scopes);
     this.fileMoves = fileColumns.length === 0 ? undefined : new FileMoves(database, fileColumns);
-    this.#rounded = new RoundedIntegers(database, (message) =>
+    this.rounded = new RoundedIntegers(database, (message) =>
       // Service code is on the stack, and the log's timer is not its leftover.
       runAs(null, () => shielded(() => problems.tellFault('reading an integer', message))),
     );
@@ -69,7 +69,7 @@ export class QueryReader {
 
   /** Ends a query that was stopped. */
   onInterrupted(): void {
-    this.#rounded.endQuery();
+    this.rounded.end();
   }
 
   read(query: QueryCall): Outcome {
@@ -103,7 +103,8 @@ export class QueryReader {
       this.#service.authorizeLookup(this.#database, operation, given, user, claims);
       return { kind: 'holds' };
     }
-    if (precondition !== null) return this.#check(query, precondition, claims);
+    if (precondition !== null)
+      return this.rounded.withoutRounding(() => this.#check(query, precondition, claims));
     const builtIn = BUILT_INS.get(operation);
     if (builtIn?.kind !== 'query') return { kind: 'value', value: this.#answer(query, claims) };
     const { scopes, fileMoves } = this;
@@ -166,7 +167,7 @@ export class QueryReader {
     const { tracking } = this.#database;
     const args = this.#service.parse('query', operation, call.args, user);
     const query = (around?: AroundRun): Json =>
-      this.#rounded.exactAnswerOf(() =>
+      this.rounded.exactAnswerOf(() =>
         this.#service.query(this.#database, operation, args, user, claims, around),
       );
     if (tracking?.recordsReads !== true || !this.#service.sharing.allowed.includes(operation))

@@ -13,6 +13,7 @@ import type { ExactValue, StateDatabase } from '../../platform/ports/database.js
 import { show } from '../../base/text/phrases.js';
 import { TABLE_FUNCTIONS, UNPORTABLE_FUNCTIONS, UNSETTLED_FUNCTIONS } from '../sql/functions.js';
 import { LiveRows } from './live-rows.js';
+import { quotedTextIn } from '../sql/mistakes.js';
 import { functionOf, type Instruction } from '../sql/program.js';
 import { quoted, RESERVED_PREFIX, tokensOf } from '../sql/schema.js';
 import { isTableFunction, ownersOf, READING_VERBS } from './statement-guard.js';
@@ -67,6 +68,8 @@ export function answerSql(
     () => db.scan(`EXPLAIN ${statement}`, (row) => program.push(instructionOf(row)) > 0),
     (message) => `${message}; ${namesFor(db, tables, written, message)}`,
   );
+  const [mistake] = quotedTextIn(db, statement);
+  if (mistake !== undefined) throw invalid(mistake);
   const warnings = [...tablesReadBy(db, program, owners)]
     .filter((table) => !live.isKnown(table))
     .map(

@@ -1,28 +1,48 @@
-/** Finds JSON that an update writes as text, as happens to a value that `db.get` has returned. */
+/** Keeps an update from encoding JSON twice. `db.get` and `db.all` return a JSON column as text, and a write would store that as a string. */
 
-import { jsonIn } from '../../base/or-else.js';
-import type { SqlValue } from '../../platform/ports/database.js';
+import { assert } from '../../base/assert.js';
+import type { SqlRow, SqlValue } from '../../platform/ports/database.js';
 import { JSON_TEXT } from './column-kinds.js';
+import type { MergedTables } from './tables.js';
 import type { MergedWrite } from './write.js';
 
-const isJsonAsText = (stored: SqlValue | undefined): boolean =>
-  typeof stored === 'string' &&
-  stored.startsWith('"') &&
-  jsonIn(String(jsonIn(stored))) !== undefined;
+/** Under another name, a number or boolean could as well be the text of another column. */
+const BEGINS_AS_JSON = /^[[{"]/;
 
-/** The text may be meant as it is, so this is only a warning. */
-export function warnOfJsonAsText(
-  operation: string,
-  write: MergedWrite,
-  warn: (warning: string) => void,
-): void {
-  const { table } = write;
-  for (const [at, { name, type }] of table.columns.entries()) {
-    if (type !== JSON_TEXT || !isJsonAsText(valueIn(write, name, at))) continue;
-    warn(
-      `${operation} writes JSON as text to ${table.name}.${name}, which then holds a string: ` +
-        'db.get and db.all return such a column as text, so call JSON.parse, or use a typed read',
-    );
+/** The JSON texts that one `apply` has read. */
+export class ReadJson {
+  readonly #tables: MergedTables;
+  readonly #cells: (readonly [row: SqlRow, column: string, text: string])[] = [];
+
+  constructor(tables: MergedTables) {
+    this.#tables = tables;
+  }
+
+  /** `rows` is the result of a statement that reads `tables`. */
+  note(tables: readonly string[], rows: SqlRow | SqlRow[] | undefined): void {
+    const names = tables
+      .flatMap((table) => this.#tables.get(table)?.columns ?? [])
+      .flatMap(({ name, type }) => (type === JSON_TEXT ? name : []));
+    if (names.length === 0) return;
+    for (const row of [rows ?? []].flat())
+      for (const [column, value] of Object.entries(row))
+        if (typeof value === 'string' && (names.includes(column) || BEGINS_AS_JSON.test(value)))
+          this.#cells.push([row, column, value]);
+  }
+
+  /** Throws InvariantError if a write puts one of the texts into a JSON column. */
+  expectParsed(writes: readonly MergedWrite[]): void {
+    // A typed read decodes its rows in place.
+    const undecoded = this.#cells.filter(([row, column, text]) => row[column] === text);
+    if (undecoded.length === 0) return;
+    const encodedTwice = new Set<unknown>(undecoded.map(([, , text]) => JSON.stringify(text)));
+    for (const write of writes)
+      for (const [at, { name, type }] of write.table.columns.entries())
+        assert(
+          type !== JSON_TEXT || !encodedTwice.has(valueIn(write, name, at)),
+          `${write.table.name}.${name} would store JSON as a string: db.get and db.all return a JSON column as text, ` +
+            'so call JSON.parse, or use a typed read',
+        );
   }
 }
 

@@ -1,6 +1,6 @@
 /**
  * Finds transforms that would run twice on one value: in the `args` of an update, and again in the column of a merged
- * table. Logs must replay as they ran, so the column always transforms, and the service's author removes one of the two.
+ * table. The service's author removes one of the two. Only a logged call must keep both, so that it replays as it ran.
  */
 
 import { z } from 'zod';
@@ -11,6 +11,7 @@ import { type AnySchema, transformsIn } from '../contract/schema-parts.js';
 import { atTime } from '../environment/update-time.js';
 import type { TableDefinitions } from './definition.js';
 import { sampleOf, VARIANTS } from './samples.js';
+import type { Logging } from './table-writer.js';
 
 /** A value that a transform changes, and whose result the transform changes again. */
 interface Example {
@@ -64,6 +65,10 @@ export class RepeatedTransforms {
     this.#suspects = [...suspects.values()];
   }
 
+  get hasSuspects(): boolean {
+    return this.#suspects.length > 0;
+  }
+
   /** One warning for each column. */
   get warnings(): string[] {
     const byColumn = new Map<string, Suspect[]>();
@@ -75,15 +80,18 @@ export class RepeatedTransforms {
       const places = suspects.map(({ place, operation }) => `${place} of ${operation}`);
       return (
         `the column ${name} has the same transform as the argument ${places.join(', ')}; if apply writes such an ` +
-        `argument to the column, ${effectOf(suspects[0] as Suspect)}; to correct that and replay stored updates as ` +
-        'they ran, add an update with a new name whose args lack the transform'
+        `argument to the column, ${effectOf(suspects[0] as Suspect)}; ` +
+        (suspects.some(({ update }) => loggingOf(update) === 'call')
+          ? 'to correct that and replay logged calls as they ran, add an update with a new name whose args lack the transform'
+          : 'to correct that, give the column a schema without the transform')
       );
     });
   }
 
-  /** Runs the suspects' `apply` on samples, without a database. Describes each argument that reaches its column. */
-  proven(): string[] {
+  /** Runs the suspects' `apply` on samples, without a database. Describes each argument that reaches its column, in all updates or those that log this. */
+  proven(logs?: Logging): string[] {
     return this.#suspects
+      .filter(({ update }) => logs === undefined || loggingOf(update) === logs)
       .filter(reachesColumn)
       .map(
         (suspect) =>
@@ -92,6 +100,8 @@ export class RepeatedTransforms {
       );
   }
 }
+
+const loggingOf = (update: Update): Logging => ('logs' in update && update.logs) || 'writes';
 
 function effectOf({ examples: [{ given, once, twice }] }: Suspect): string {
   const second = twice === undefined ? 'is rejected' : show(twice);

@@ -304,7 +304,7 @@ export class MergedTable implements RowStore {
       this.setCount(db, key, counter, this.count(db, key, counter) + BigInt(amount));
   }
 
-  /** Wraps at 64 bits. SQLite would switch to floating point, whose sums depend on their order. */
+  /** Wraps at 64 bits, which `overflowIn` prevents. SQLite would switch to floating point, whose sums depend on their order. */
   setCount(db: Database, key: RowKey, counter: string, count: bigint): void {
     this.set(db, key, counter, String(BigInt.asIntN(64, count)));
   }

@@ -1,10 +1,11 @@
-/** Finds the missing row that an update with `logs: 'call'` would edit, or the forced table that it would write (rules N9, N11). Also finds a refusal that it would drop. */
+/** Finds the missing row that an update with `logs: 'call'` would edit, or the forced table that it would write (rules N9, N11). Also finds a refusal that it would drop, a mistake in its SQL, and a counter that could wrap. */
 
 import { assert } from '../../base/assert.js';
 import { FatalError } from '../../base/errors.js';
 import { isRefusal, orRefusal } from '../../base/refusal.js';
 import { failureText } from '../../base/text/failure-text.js';
 import type { Database, SqlValue, StateDatabase } from '../../platform/ports/database.js';
+import { overflowIn } from '../merged/counter-range.js';
 import { TableWriter } from '../merged/table-writer.js';
 import type { MergedTables } from '../merged/tables.js';
 import type { MergedWrite } from '../merged/write.js';
@@ -17,6 +18,8 @@ export interface CheckedCall {
   readonly operation: string;
   readonly tables: MergedTables;
   readonly lend: (access: Access, use: (db: LentDatabase) => void) => void;
+  /** Returns a mistake that the guard has found in a statement of `apply`. */
+  readonly mistake: () => string | undefined;
   /** Must see the same time and random numbers in each run. */
   readonly apply: (db: Database) => unknown;
 }
@@ -43,17 +46,19 @@ export function missingInCall(db: StateDatabase, call: CheckedCall): string | nu
       if (error instanceof FatalError) throw error;
     }
     return (
+      call.mistake() ??
       dropped ??
       forcedWriteIn(call.operation, writes) ??
       parentRemovalIn(call.operation, writes) ??
       missingIn(db, writes, needsIn(writes)) ??
-      missingParentIn(db, writes)
+      missingParentIn(db, writes) ??
+      overflowIn(db, writes)
     );
   };
   let hasSkipped = false;
   const foreseen = missingAfter((writes) =>
-    lend('read', (readable) =>
-      apply(new ReadingRecorder(readable, tables, writes, () => (hasSkipped = true))),
+    lend('apply-causal', (lent) =>
+      apply(new ReadingRecorder(lent, tables, writes, () => (hasSkipped = true))),
     ),
   );
   // A skipped statement may hide a later write to a forced table, or to a reference.
@@ -85,8 +90,9 @@ function parentRemovalIn(operation: string, writes: readonly MergedWrite[]): str
 
 /** Skips the writing statements of `apply`, and rejects a later read, which would be wrong. */
 class ReadingRecorder extends TableWriter implements Database {
-  #db: LentDatabase | null;
+  readonly #db: LentDatabase;
   readonly #onSkip: () => void;
+  #hasSkipped = false;
 
   constructor(db: LentDatabase, tables: MergedTables, writes: MergedWrite[], onSkip: () => void) {
     super(tables, (write) => writes.push(write), 'call');
@@ -94,26 +100,28 @@ class ReadingRecorder extends TableWriter implements Database {
     this.#onSkip = onSkip;
   }
 
-  all<Row>(sql: string, params?: readonly SqlValue[]): Row[] {
-    return this.#readable.all<Row>(sql, params);
+  all<Row>(sql: string, params: readonly SqlValue[] = []): Row[] {
+    return this.#readerOf(sql, params).all<Row>(sql, params);
   }
 
-  get<Row>(sql: string, params?: readonly SqlValue[]): Row | undefined {
-    return this.#readable.get<Row>(sql, params);
+  get<Row>(sql: string, params: readonly SqlValue[] = []): Row | undefined {
+    return this.#readerOf(sql, params).get<Row>(sql, params);
   }
 
   arrays(sql: string, params: readonly SqlValue[]): SqlValue[][] {
-    return this.#readable.arrays(sql, params);
+    return this.#readerOf(sql, params).arrays(sql, params);
   }
 
-  run(): number {
-    this.#db = null;
+  run(sql: string, params: readonly SqlValue[] = []): number {
+    this.#hasSkipped = true;
     this.#onSkip();
+    this.#db.analyse(sql, params);
     return 1;
   }
 
-  get #readable(): LentDatabase {
-    assert(this.#db !== null, 'a check cannot read what apply has written');
+  #readerOf(sql: string, params: readonly SqlValue[]): LentDatabase {
+    assert(!this.#hasSkipped, 'a check cannot read what apply has written');
+    assert(!this.#db.analyse(sql, params).writes, 'a check cannot write');
     return this.#db;
   }
 }

@@ -2,7 +2,8 @@
 
 import { assert } from '../../base/assert.js';
 import { FatalError } from '../../base/errors.js';
-import type { Database, SqlValue } from '../../platform/ports/database.js';
+import type { Database, SqlRow, SqlValue } from '../../platform/ports/database.js';
+import { ReadJson } from '../merged/json-as-text.js';
 import { type Logging, TableWriter } from '../merged/table-writer.js';
 import type { MergedTables } from '../merged/tables.js';
 import type { MergedWrite } from '../merged/write.js';
@@ -11,6 +12,7 @@ import { loggedParameter, type LoggedStatement, parameterOf } from './decision.j
 
 /** The `db` of an `apply` in a trial. Statements run, and writes to merged tables only join the list. */
 export class StatementRecorder extends TableWriter implements Database {
+  readonly readJson: ReadJson;
   readonly #db: LentDatabase;
   readonly #statements: LoggedStatement[];
   readonly #beforeRead: (tables: readonly string[]) => void;
@@ -32,6 +34,7 @@ export class StatementRecorder extends TableWriter implements Database {
       },
       logging,
     );
+    this.readJson = new ReadJson(tables);
     this.#db = db;
     this.#statements = statements;
     this.#beforeRead = beforeRead;
@@ -42,19 +45,19 @@ export class StatementRecorder extends TableWriter implements Database {
   }
 
   all<Row>(sql: string, params: readonly SqlValue[] = []): Row[] {
-    return this.#noted(sql, params, () => this.#db.all<Row>(sql, params));
+    return this.#noted(sql, params, true, () => this.#db.all<Row>(sql, params));
   }
 
   get<Row>(sql: string, params: readonly SqlValue[] = []): Row | undefined {
-    return this.#noted(sql, params, () => this.#db.get<Row>(sql, params));
+    return this.#noted(sql, params, true, () => this.#db.get<Row>(sql, params));
   }
 
   arrays(sql: string, params: readonly SqlValue[]): SqlValue[][] {
-    return this.#noted(sql, params, () => this.#db.arrays(sql, params));
+    return this.#noted(sql, params, false, () => this.#db.arrays(sql, params));
   }
 
   run(sql: string, params: readonly SqlValue[] = []): number {
-    return this.#noted(sql, params, () => this.#db.run(sql, params));
+    return this.#noted(sql, params, false, () => this.#db.run(sql, params));
   }
 
   /** A writing statement runs at once, because its caller may never iterate. So does a read that later writes could change. */
@@ -63,9 +66,20 @@ export class StatementRecorder extends TableWriter implements Database {
     return writes || trialReads.length > 0 ? this.arrays(sql, []) : this.#db.walk(sql);
   }
 
-  #noted<Result>(sql: string, params: readonly SqlValue[], run: () => Result): Result {
-    const { writes, trialReads, written } = this.#db.analyse(sql, params);
-    if (trialReads.length > 0) this.#beforeRead(trialReads);
+  #noted<Result>(
+    sql: string,
+    params: readonly SqlValue[],
+    asObjects: boolean,
+    run: () => Result,
+  ): Result {
+    // A mistake must throw before the statement is recorded, because a replay would not fail.
+    const { writes, trialReads, written } = this.#db.analyse(sql, params, asObjects);
+    if (trialReads.length > 0) {
+      this.#beforeRead(trialReads);
+      const rows = run();
+      if (asObjects) this.readJson.note(trialReads, rows as SqlRow | SqlRow[] | undefined);
+      return rows;
+    }
     if (!writes) return run();
     const statement: LoggedStatement = [written, Array.from(params, loggedParameter)];
     this.#statements.push(statement);

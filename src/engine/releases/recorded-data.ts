@@ -47,6 +47,7 @@ export function recordedDataOf(parts: Parts): RecordedData {
 
     migrate(db, migration) {
       onNewTables(db);
+      migrations.reload(db);
       guard.forgetStatements();
       return runForcedMigration(db, migration);
     },
@@ -61,6 +62,7 @@ export function recordedDataOf(parts: Parts): RecordedData {
 
     note(db) {
       onNewTables(db);
+      migrations.reload(db);
       noteMoves(db, history);
       fileScopes?.note(db);
     },

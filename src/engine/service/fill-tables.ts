@@ -1,10 +1,13 @@
 /** Runs a service's schema and `seed`, and names the step that failed. */
 
 import { isPromise } from '../../base/any-realm.js';
+import { assert } from '../../base/assert.js';
 import { FatalError, HearsayError } from '../../base/errors.js';
 import { withCurrentAdvice } from '../../compat/stored-errors.js';
 import type { StateDatabase } from '../../platform/ports/database.js';
 import type { Source } from '../../platform/ports/source.js';
+import { RoundedIntegers } from '../execution/rounded-integers.js';
+import { quotedTextInSchema } from '../sql/mistakes.js';
 import type { Service } from './define.js';
 import { faultWords } from '../../base/text/failure-text.js';
 
@@ -19,8 +22,12 @@ export async function fillTables(
   let remedy = '';
   try {
     service.createTables(database);
+    const [mistake] = quotedTextInSchema(database);
+    assert(mistake === undefined, `${mistake}`);
     part = 'seed';
-    const returned = service.seed(database, source, onProgress);
+    const returned = new RoundedIntegers(database, () => {}).withoutRounding(() =>
+      service.seed(database, source, onProgress),
+    );
     if (!isPromise(returned)) return;
     remedy = '; seed cannot use `db` after an await, so remove async and await from it';
     await returned;

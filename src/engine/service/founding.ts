@@ -1,14 +1,16 @@
-/** Keeps a service from founding a cluster if it is certain to store wrong values. An existing cluster only warns. */
+/** Keeps a service from founding a cluster if it is certain to store wrong values. An existing cluster may need it for its logged calls. */
 
 import { HearsayError } from '../../base/errors.js';
 import { runAs } from '../environment/service-calls.js';
-import type { Service } from './define.js';
+import type { Service } from './service.js';
+
+/** Runs a search that calls `apply` on samples. An error that `apply` leaves behind concerns no update. */
+export const onSamples = (search: () => readonly string[]): readonly string[] =>
+  runAs({ part: 'apply', operation: null, onUncaught() {}, created: null }, search);
 
 /** Returns HearsayError INVALID, which names each fault with its remedy, or null. */
 export function objectionToFounding(service: Service): HearsayError | null {
-  // The search runs `apply` on samples, so an error that it leaves behind concerns no update.
-  const call = { part: 'apply', operation: null, onUncaught() {}, created: null };
-  const faults = runAs(call, () => service.foundingFaults());
+  const faults = onSamples(() => service.foundingFaults());
   if (faults.length === 0) return null;
   return new HearsayError(
     'INVALID',

@@ -3,7 +3,7 @@
  * in different orders, so a child row could meet its parent at one replica and miss it at another.
  */
 
-import { assert } from '../../base/assert.js';
+import { assert, InvariantError } from '../../base/assert.js';
 import { FatalError } from '../../base/errors.js';
 import type { StateDatabase } from '../../platform/ports/database.js';
 import type { Schema, Schemas, ServiceInput } from '../contract/contract.js';
@@ -23,11 +23,10 @@ type Declared = Pick<ServiceInput<Schemas, Schemas>, 'name' | 'foreignKeys'> & {
 };
 
 export class ForeignKeys {
-  readonly warnings: readonly string[] = [];
   readonly #service: string;
   readonly #isEnforced: boolean;
 
-  /** Throws InvariantError if a key cannot be enforced as asked. */
+  /** Throws InvariantError if a key cannot be enforced as asked, or would be ignored unasked. */
   constructor({ name, schema, foreignKeys }: Declared, tables: ServiceTables) {
     assert(
       foreignKeys === undefined || typeof foreignKeys === 'boolean',
@@ -39,12 +38,13 @@ export class ForeignKeys {
     if (this.#isEnforced) for (const key of keys) expectEnforceable(name, key, tables);
     if (foreignKeys !== undefined || keys.length === 0) return;
     const list = keys.map(({ child, parent }) => `${child} to ${parent}`).join(', ');
-    const enforce = keys.every((key) => joinsForcedTables(key, tables))
-      ? 'set `foreignKeys: true` to enforce them between forced tables of a new cluster, or'
-      : `${READ_THE_PARENT}, and set`;
-    this.warnings = [
-      `the foreign keys of ${name} (${list}) are ignored, and so is ON DELETE CASCADE: ${enforce} \`foreignKeys: false\` to silence this warning`,
-    ];
+    const remedy = keys.every((key) => joinsForcedTables(key, tables))
+      ? 'set `foreignKeys: true` to enforce them'
+      : `remove REFERENCES, and ${READ_THE_PARENT}`;
+    throw new InvariantError(
+      `the foreign keys of ${name} (${list}) would be ignored, and so would ON DELETE CASCADE: ${remedy}; ` +
+        'if data exist already, set `foreignKeys: false`, because their updates must replay without the keys',
+    );
   }
 
   /** Records the setting in the data, and applies it until the next `load`. No transaction may be open. */

@@ -1,6 +1,6 @@
 /**
- * Finds mistakes that SQLite accepts without a word. Released services may rely on what SQLite does, and their logs must
- * replay as they ran, so each mistake gets a warning instead of an error.
+ * Finds mistakes that SQLite accepts without a word. They fail new work. Whatever a log holds must replay as it ran, so
+ * there they only get a warning.
  */
 
 import { InvariantError } from '../../base/assert.js';

@@ -117,28 +117,31 @@ describe('a column', () => {
     ]);
   });
 
-  it('warns if a forced update writes back the JSON text of a plain read', () => {
-    const warningsOf = (
+  it('fails a forced update that writes back the JSON text of a plain read', () => {
+    const outcomeOf = (
       schema: z.ZodType,
       value: unknown,
       write: (db: Db, text: string) => void,
+      name = 'value',
     ) => {
-      const [replica, warnings] = [new OneReplica(database, books(schema)), new Set<string>()];
-      replica.db.onMistake = (warning) => warnings.add(warning);
+      const replica = new OneReplica(database, books(schema));
       replica.causal((db) => db.put('books', { id: 1, value }));
-      replica.forced((db) => write(db, String(db.get('SELECT value FROM books')?.['value'])));
-      return [...warnings].join();
+      const [result] = replica.forced((db) =>
+        write(db, String(db.get(`SELECT value AS ${name} FROM books`)?.[name])),
+      );
+      return result?.kind === 'refused' ? result.message : 'done';
     };
     const put = (db: Db, value: unknown) => db.put('books', { id: 2, value });
     const patch = (db: Db, value: unknown) => db.patch('books', { id: 1 }, { value });
     const mixed = z.union([z.string(), z.array(z.string())]);
-    const WARNING = 'forced writes JSON as text to books.value';
+    const ERROR = 'books.value would store JSON as a string';
     for (const value of [{ a: 1 }, 'word', 5]) {
-      expect(warningsOf(z.json(), value, put)).to.include(WARNING);
-      expect(warningsOf(z.json(), value, (db, text) => put(db, JSON.parse(text)))).to.equal('');
+      expect(outcomeOf(z.json(), value, put)).to.include(ERROR);
+      expect(outcomeOf(z.json(), value, (db, text) => put(db, JSON.parse(text)))).to.equal('done');
     }
-    expect(warningsOf(mixed, ['a'], patch)).to.include(WARNING);
-    expect(warningsOf(z.string(), '"[1]"', put)).to.equal('');
+    expect(outcomeOf(mixed, ['a'], patch, 'other')).to.include(ERROR);
+    expect(outcomeOf(z.json(), { a: 1 }, (db) => put(db, '{"b":2}'))).to.equal('done');
+    expect(outcomeOf(z.string(), '"[1]"', put)).to.equal('done');
   });
 
   it('rejects null in a logged call, as earlier releases have, and a counter in a causal put', () => {

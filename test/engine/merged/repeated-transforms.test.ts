@@ -53,6 +53,8 @@ async function storedBy(service: Service, value: Json): Promise<unknown> {
   return open.db.get('SELECT value FROM tickets')?.['value'];
 }
 
+const LOGS_CALL = { logs: 'call' } as Partial<Update>;
+
 const TREE: z.ZodType = z.object({ text: ESCAPED, children: z.array(z.lazy(() => TREE)) });
 
 const REPEATED: Record<string, Desk> = {
@@ -126,18 +128,21 @@ const ONCE: Record<string, [Desk, given: Json, stored: unknown]> = {
 
 describe('a transform in both args and a column', () => {
   for (const [what, desk] of Object.entries(REPEATED)) {
-    it(`gets a warning, and founds no cluster: ${what}`, () => {
-      const service = deskOf(desk);
+    const FAULT = /open transforms its argument value.*give the column a schema without it/;
+
+    it(`is refused, and in a logged call founds no cluster: ${what}`, () => {
+      expect(() => deskOf(desk)).to.throw(FAULT);
+      const service = deskOf({ ...desk, update: { ...desk.update, ...LOGS_CALL } as never });
       expect(service.warnings).to.have.length(1);
       expect(service.warnings[0]).to.contain('the column tickets.value has the same transform');
       expect(() => expectFoundable(service))
-        .to.throw(/open transforms its argument value.*give the column a schema without it/)
+        .to.throw(FAULT)
         .with.property('code', 'INVALID');
     });
   }
 
-  it('is shown with an example, and still runs as in earlier releases', async () => {
-    const service = deskOf({ argument: ESCAPED });
+  it('is shown with an example, and a logged call still runs as in earlier releases', async () => {
+    const service = deskOf({ argument: ESCAPED, update: LOGS_CALL });
     expect(service.foundingFaults()).to.have.length(1);
     expect(() => expectFoundable(service)).to.throw('"&" becomes "&amp;" and then "&amp;amp;"');
     expect(await storedBy(service, 'R&D')).to.equal('R&amp;amp;D');

@@ -54,7 +54,7 @@ export function databaseContract(name: string, open: () => Promise<StateDatabase
       const rounded: string[] = [];
       db.onRounded = (_, column) => rounded.push(column);
       db.get(sql);
-      expect(rounded).to.deep.equal(['odd', 'low']);
+      expect(rounded).to.deep.equal(['odd', 'low', '1 << 60']);
     });
 
     it('binds the values of plain JavaScript alike', () => {

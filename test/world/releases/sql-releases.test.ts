@@ -18,7 +18,13 @@ const bank = ({ factor = 1, index = '', migration = null as string | null }): Se
     schema: {
       forced: `CREATE TABLE payments (id TEXT PRIMARY KEY, amount INTEGER) WITHOUT ROWID; ${index}`,
     },
-    queries: {},
+    queries: {
+      euros: {
+        args: z.object({}),
+        run: (db) => db.all(`SELECT amount / ${factor} AS euros FROM payments`),
+      },
+      name: { args: z.object({}), run: () => 'bank' },
+    },
     updates: {
       pay: {
         ordering: 'forced',
@@ -67,6 +73,10 @@ describe('a release with forced SQL', function () {
         .update('pay', args)
         .catch((error: unknown) => error),
     );
+  const ask = async (query: string) =>
+    world.until(
+      (await world.client([], { user: 'ann' })).query(query, {}).then(({ value }) => value, String),
+    );
   async function valuesOf(sql: string): Promise<unknown[]> {
     await world.run(2000);
     return world.replicas.map(({ database }) => Object.values(database?.get(sql) ?? {})[0]);
@@ -75,14 +85,13 @@ describe('a release with forced SQL', function () {
   const indexes = () => valuesOf("SELECT count(*) FROM sqlite_schema WHERE name = 'by_amount'");
   const log = () => world.said.join();
 
-  it('moves the primary to an upgraded member once rows are converted, and warns', async () => {
+  it('moves the primary to an upgraded member once rows are converted', async () => {
     await begin(bank({}));
     await pay();
     const converting = bank({ factor: 100, migration: TO_CENTS });
     await release(converting, 'rm-3');
     expect(await pay()).to.include({ result: null });
     expect(await amounts()).to.deep.equal(Array(3).fill('500,500'));
-    expect(log()).to.include('CHANGED ROWS');
     await world.until(world.replica('rm-3').crash());
     await world.run(5000);
     expect(await pay())
@@ -90,14 +99,42 @@ describe('a release with forced SQL', function () {
       .that.includes('migration 2 has changed rows');
   });
 
-  it('warns at a branch that expects converted rows before the members', async () => {
+  it('lets no earlier build read converted rows', async () => {
+    await begin(bank({}));
+    await pay();
+    await release(bank({ factor: 100, migration: TO_CENTS }), 'rm-3');
+    for (let count = 0; count < 6; count++)
+      expect(await ask('euros')).to.deep.equal([{ euros: 5 }]);
+    await world.until(world.replica('rm-3').crash());
+    await world.run(5000);
+    expect(await ask('euros')).to.include('migration 2 has changed the rows of payments');
+    expect(await ask('name')).to.equal('bank');
+  });
+
+  it('lets a branch read no rows that the members have yet to convert', async () => {
     await begin(bank({}), 1);
-    for (const branch of world.branches) {
-      await world.until(branch.shutDown());
-      branch.service = bank({ factor: 100, migration: TO_CENTS });
-      await world.until(branch.start());
-    }
-    expect(log()).to.include('this branch may misread');
+    const [branch] = world.branches;
+    if (branch === undefined) return expect.fail();
+    const converting = bank({ factor: 100, migration: TO_CENTS });
+    await world.until(branch.shutDown());
+    branch.service = converting;
+    await world.until(branch.start());
+    const read = () => converting.query(branch.database as never, 'euros', {}, 'ann');
+    expect(read).to.throw('would misread payments');
+    await release(converting, 'rm-3');
+    expect(read()).to.deep.equal([]);
+  });
+
+  it('submits no migration with quoted text', async () => {
+    await begin(bank({}));
+    await pay();
+    const host = world.replica('rm-3');
+    await world.until(host.crash());
+    host.service = bank({ migration: 'UPDATE payments SET amount = "amuont"' });
+    expect(await world.until(host.start().catch(String))).to.include('"amuont" is no column');
+    host.service = bank({});
+    await world.until(host.start());
+    expect(await amounts()).to.deep.equal(Array(3).fill('5'));
   });
 
   it('changes the indexes of all members at once, also back', async () => {

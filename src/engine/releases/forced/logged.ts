@@ -14,6 +14,7 @@ import {
 } from '../../sql/schema.js';
 import { catalogOf } from '../../sql/statement-effects.js';
 import { blocksMigration } from './blocking-index.js';
+import { changedTables } from './changed-tables.js';
 import { pendingStatements } from './plan.js';
 import {
   type ForcedProgress,
@@ -41,6 +42,7 @@ export class LoggedMigrations {
   readonly #texts: MigrationTexts;
   readonly #statements: readonly MigrationStatement[];
   readonly #tables: ServiceTables;
+  readonly #misread = new WeakMap<Database, ReadonlyMap<string, string>>();
 
   /** Throws InvariantError for a wrong `editionSince`. */
   constructor(
@@ -119,6 +121,41 @@ export class LoggedMigrations {
       wanted.has(meaning) || statements.length === 0 || blocksMigration(sql, statements) ? [] : sql,
     );
     return { ...migration, indexes: [...kept, ...leaving].join('\n;') };
+  }
+
+  /** Returns why the rows of a forced table are not in this build's form, or undefined. */
+  whyMisread(db: Database, table: string): string | undefined {
+    let reasons = this.#misread.get(db);
+    if (reasons === undefined) this.#misread.set(db, (reasons = this.#misreadIn(db)));
+    return reasons.size === 0 ? undefined : reasons.get(table.toLowerCase());
+  }
+
+  /** Call this whenever a database has got new data, or its forced tables change. */
+  reload(db: Database): void {
+    this.#misread.delete(db);
+  }
+
+  #misreadIn(db: Database): Map<string, string> {
+    const { name, version } = this.#declared;
+    const progress = progressIn(db);
+    const reasons = new Map<string, string>();
+    if (progress === null) return reasons;
+    for (const [table, of] of Object.entries(progress.changed ?? {}))
+      if (of > version)
+        reasons.set(
+          table,
+          `migration ${of} has changed the rows of ${table}, which version ${version} of ${name} would misread; upgrade this replica, then retry`,
+        );
+    const pending = progress.version > version ? [] : this.#pending(db, progress);
+    for (const table of changedTables(
+      db,
+      pending.map(([, , sql]) => sql),
+    ))
+      reasons.set(
+        table,
+        `version ${version} of ${name} would misread ${table} until its migration has changed the rows; upgrade a member, and keep the link up`,
+      );
+    return reasons;
   }
 
   /** Returns the versions whose migrations had another text when these data ran them. */

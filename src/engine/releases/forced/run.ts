@@ -5,15 +5,18 @@
 
 import { assert } from '../../../base/assert.js';
 import { FatalError, isMachineFailure, thrownText } from '../../../base/errors.js';
+import { orElse } from '../../../base/or-else.js';
 import { failureText } from '../../../base/text/failure-text.js';
 import type { StateDatabase } from '../../../platform/ports/database.js';
 import type { ForcedMigration } from '../../../wire/forced-migration.js';
 import { noteLoggedTexts } from '../texts.js';
 import { renewIndexes } from '../indexes.js';
-import { tableNamesIn, tablesIn, tablesMadeBy } from '../../sql/schema.js';
+import { quotedTextIn } from '../../sql/mistakes.js';
+import { meaningOf, tableNamesIn, tablesIn, tablesMadeBy } from '../../sql/schema.js';
 import { respell } from '../../sql/spelling.js';
 import { catalogOf } from '../../sql/statement-effects.js';
 import { MigrationRun } from '../migration-run.js';
+import { changedTables, statementsOf } from './changed-tables.js';
 import { offendingRow } from './offending-row.js';
 import {
   type ForcedProgress,
@@ -65,13 +68,17 @@ function migrate(
   // Replicas may have other indexes so far, which could block a statement or change the order of rows.
   renewIndexes(db, tablesMadeBy(keptIndexes).indexes, isForced);
   let { converted } = progress;
+  const changed = { ...progress.changed };
   const run = new MigrationRun(
     db,
     new Map(tables.map((name) => [name, 'forced'])),
     new Map(),
     isForced,
+    true,
   );
   for (const [at, [of, , sql]] of statements.entries()) {
+    if (statements[at - 1]?.[0] !== of)
+      for (const table of changedTables(db, statementsOf(statements, of))) changed[table] = of;
     const { rowWrites } = run;
     runStatement(db, run, sql);
     if (run.rowWrites > rowWrites && migration.texts !== undefined) converted = of;
@@ -99,7 +106,30 @@ function migrate(
     tables,
     done,
     converted,
+    ...(Object.keys(changed).length > 0 && { changed }),
   });
+}
+
+/** Ends the trial of a migration, so that its changes are undone. */
+class TrialEnd extends Error {}
+
+/** Names a word in double quotes that the migration would read as text. The trial changes only the schema, and is undone. */
+export function mistakeInMigration(
+  db: StateDatabase,
+  { statements }: ForcedMigration,
+): string | null {
+  const last = statements.findLastIndex(([, , sql]) => sql.includes('"'));
+  if (last < 0) return null;
+  let found: string | null = null;
+  attempt(db, () => {
+    for (const [, , sql] of statements.slice(0, last + 1)) {
+      const [mistake] = quotedTextIn(db, sql);
+      if (mistake !== undefined) found ??= `${mistake}, in SQL: ${sql}`;
+      if (/^(?:create|alter|drop) /.test(meaningOf(sql))) orElse(() => db.exec(sql), undefined);
+    }
+    throw new TrialEnd();
+  });
+  return found;
 }
 
 function runStatement(db: StateDatabase, run: MigrationRun, sql: string): void {
