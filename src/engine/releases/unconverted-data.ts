@@ -29,6 +29,10 @@ export function markConverted(db: StateDatabase, version: number): void {
   markCurrent(db);
 }
 
+/** Returns the last version that has run under other rules, or 0. */
+export const convertedVersionIn = (db: Database): number =>
+  (readNote(db, CONVERTED_NOTE) ?? 0) as number;
+
 /** Throws FatalError if the data, or this version of their service, rely on other rules. */
 export function expectConverted(db: Database, service: string, version: number): void {
   const edition = editionIn(db);
@@ -37,7 +41,7 @@ export function expectConverted(db: Database, service: string, version: number):
       `these data of ${service} are of edition ${edition}, and are unchanged: convert them with "hearsay upgrade" ` +
         `and the service that has written them; ${STEPS}`,
     );
-  const converted = (readNote(db, CONVERTED_NOTE) ?? 0) as number;
+  const converted = convertedVersionIn(db);
   if (version <= converted)
     throw new FatalError(
       `version ${converted} of ${service} was written for other rules, and its data are converted: adapt the service, ` +

@@ -1,13 +1,15 @@
-import { readdirSync } from 'node:fs';
+import { existsSync, readdirSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { HearsayError } from '../../base/errors.js';
 import { nameOf } from '../../client/checks.js';
 import { orElse } from '../../base/or-else.js';
+import { listed } from '../../base/text/phrases.js';
 import { printable } from '../../base/text/printable.js';
 import { flag, toggle, usageError, type Values } from '../../platform/flags/options.js';
 import { address, listOf, processName } from '../../platform/flags/values.js';
 import { FRONTEND_FLAGS, REPLICA_FLAGS, SERVE_FLAGS } from '../../server/flags.js';
-import { hasIdentity, readIdentity } from '../../server/storage/replica-directory.js';
+import { readIdentity } from '../../server/storage/replica-directory.js';
+import { hasInitialState } from '../../server/storage/initial-state.js';
 import { command } from '../cli/command.js';
 import { defaultData } from '../cli/default-data.js';
 import { firstPortsOf, PortClaims } from '../cli/ports.js';
@@ -16,6 +18,7 @@ import { lockDataFolder } from '../cluster/plan.js';
 import { loadService } from '../service-file/own-service.js';
 import { nextSteps } from './advice.js';
 import { convertReplica } from './convert-replica.js';
+import { convertInitialState } from './old-initial-state.js';
 import { loadOldService, type OldService } from './old-service.js';
 
 const HOST = '127.0.0.1';
@@ -43,6 +46,8 @@ const OPTIONS = {
   ),
 };
 
+/** Null if nothing was to convert. */
+type Corrections = readonly string[] | null;
 type Flags = Values<typeof OPTIONS>;
 type ReplicaFlags = Flags & { readonly name: string; readonly data: string };
 
@@ -80,6 +85,10 @@ export const upgradeCommand = command({
     if (converted.length > 0)
       for (const line of nextSteps(old, [...new Set(converted.flat())]))
         stdout.write(`${printable(line)}\n`);
+    if (converted.length > 0 && flags.without.length > 0)
+      stdout.write(
+        `Fresh reads wait for ${listed(flags.without)}: convert each with --alone and start it, or run "hearsay retire NAME" once the others serve.\n`,
+      );
     return 0;
   },
 });
@@ -87,10 +96,13 @@ export const upgradeCommand = command({
 async function convert(
   old: OldService,
   flags: ReplicaFlags,
-  { stdout, stderr, scheduler }: Surroundings,
-): Promise<string[] | null> {
+  surroundings: Surroundings,
+): Promise<Corrections> {
+  const { stdout, stderr, scheduler } = surroundings;
   const { data, state, without, keepsIdentity, branch: isBranch } = flags;
   const [name, isAlone] = [nameOf(flags.name), flags.alone || isBranch];
+  if (!isBranch && !holdsReplica(data, name) && hasInitialState(data))
+    return convertSource(data, surroundings);
   const listen = isAlone ? `${HOST}:0` : (flags.listen ?? '');
   const corrections = await convertReplica({
     ...{ old, data, name, state, isBranch, isAlone, without, keepsIdentity, scheduler },
@@ -104,18 +116,29 @@ async function convert(
   return corrections;
 }
 
+/** The journal has a copy of the identity. */
+const holdsReplica = (data: string, name: string): boolean =>
+  existsSync(join(data, name, 'journal'));
+
+async function convertSource(data: string, surroundings: Surroundings): Promise<Corrections> {
+  const corrections = await convertInitialState(data, surroundings);
+  surroundings.stdout.write(
+    `the initial state ${corrections === null ? 'needs no conversion' : 'is converted'}\n`,
+  );
+  return corrections;
+}
+
 /** Converts the replicas that `hearsay up` would start, which names its members `rm-N` and its branches `br-N`. */
 async function convertFolder(
   old: OldService,
   flags: Flags & { readonly data: string },
   surroundings: Surroundings,
-): Promise<(string[] | null)[]> {
+): Promise<Corrections[]> {
   const { data } = flags;
   const names = orElse(() => readdirSync(data), []).filter(
-    (name) => /^(?:rm|br)-\d+$/.test(name) && hasIdentity(join(data, name)),
+    (name) => /^(?:rm|br)-\d+$/.test(name) && holdsReplica(data, name),
   );
-  const [first] = names;
-  if (first === undefined)
+  if (names.length === 0 && !hasInitialState(data))
     throw new HearsayError(
       'INVALID',
       `${data} holds no replica of "hearsay up": check --data, or give --name; "hearsay restore" converts a backup by itself`,
@@ -126,17 +149,25 @@ async function convertFolder(
     const wanted = { from: firstPortsOf(surroundings.environment).replica, count: present.length };
     const [ports = []] = await claims.find(HOST, [wanted]);
     const members = present.map((name, at) => ({ name, address: `${HOST}:${ports[at]}` }));
-    const place = { path: join(data, first), service: old.service.name, name: nameOf(first) };
-    const isListed = (await readIdentity(place))?.clusterId === null;
+    const identities = await Promise.all(
+      present.map((name) =>
+        readIdentity({ path: join(data, name), service: old.service.name, name }),
+      ),
+    );
+    const isListed = identities.some((identity) => identity?.clusterId === null);
+    const source = names.some((name) => name.startsWith('rm-'))
+      ? []
+      : [convertSource(data, surroundings)];
     const cluster = isListed ? { members } : { join: members.map((member) => member.address) };
-    return await Promise.all(
-      names.map((name) => {
+    return await Promise.all([
+      ...source,
+      ...names.map((name) => {
         const listen = members.find((member) => member.name === name)?.address;
         const branch = name.startsWith('br-');
         const own = { ...flags, ...cluster, name, branch, alone: listen === undefined };
         return convert(old, { ...own, ...(listen && { listen }) }, surroundings);
       }),
-    );
+    ]);
   } finally {
     claims.release();
     await unlock();

@@ -5,6 +5,7 @@ import type { Name } from '../../base/ids.js';
 import { listed } from '../../base/text/phrases.js';
 import { pause } from '../../platform/runtime/retry.js';
 import type { ReplicaOptions, ReplicaProgress } from '../../server/shared/options.js';
+import { ANONYMOUS } from '../../server/shared/ask.js';
 import { runReplica } from '../../server/process/replica.js';
 import type { LifecycleComponents } from '../../server/replica/lifecycle/lifecycle.js';
 import type { Hello, UpgradeStage } from '../../wire/messages/hello.js';
@@ -12,8 +13,8 @@ import type { Surroundings } from '../cli/surroundings.js';
 import { openStateOf, type ReplicaPlace, stateOf } from './stopped-replica.js';
 
 const POLL_MS = 50;
-/** Members that start together need no message. */
-const PATIENCE_MS = 2000;
+/** A shorter wait needs no message. */
+const PATIENCE_MS = 4000;
 
 export interface OldReplicaInit extends ReplicaPlace {
   readonly flags: Omit<ReplicaOptions, 'service'>;
@@ -43,8 +44,12 @@ export class OldReplica {
 
   /** Resolves once the other members are converted. Until then, they need this replica's records and its vote. */
   serveOthers(): Promise<void> {
+    // Only a new exchange of hellos tells a member that this replica is converted too.
+    this.#converted.clear();
     return this.#run('converted', (members) =>
-      members.map(({ name }) => name).filter((name) => !this.#converted.has(name)),
+      members.flatMap(({ name, isGreeting }) =>
+        isGreeting || !this.#converted.has(name) ? name : [],
+      ),
     );
   }
 
@@ -61,8 +66,7 @@ export class OldReplica {
         onRemoved: () => (this.#failure = this.#missed('its cluster has retired it')),
       },
     );
-    const beganMs = scheduler.monotonicMs();
-    let said = '';
+    let wait = { line: '', dueMs: 0 };
     try {
       while (this.#failure === null) {
         const progress = running.progress?.();
@@ -71,7 +75,11 @@ export class OldReplica {
         // Alone, a replica cannot get what the rest of its log depends on.
         if (awaited.length === 0 && (isAlone ? progress?.isIdle : progress?.isSettled)) return;
         const line = describeWait(stage, awaited);
-        if (line !== said && scheduler.monotonicMs() - beganMs > PATIENCE_MS) say((said = line));
+        if (line !== wait.line) wait = { line, dueMs: scheduler.monotonicMs() + PATIENCE_MS };
+        if (scheduler.monotonicMs() > wait.dueMs) {
+          say(line);
+          wait.dueMs = Number.POSITIVE_INFINITY;
+        }
         await pause(scheduler, POLL_MS);
       }
       throw this.#failure;
@@ -100,6 +108,8 @@ export class OldReplica {
   #refusalOf(hello: Hello, stage: UpgradeStage): HearsayError | null {
     const { name, old, isAlone } = this.#init;
     const refusal = new HearsayError('UNAVAILABLE', `${name} runs "hearsay upgrade"`);
+    // A member asks like this for the members whose addresses have changed.
+    if (!isAlone && hello.role === 'joiner' && hello.name === ANONYMOUS) return null;
     if (isAlone || hello.role !== 'replica' || hello.branch !== undefined) return refusal;
     if (this.#without.has(hello.name))
       return new HearsayError(

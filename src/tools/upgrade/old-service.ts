@@ -21,9 +21,7 @@ export interface OldService extends Observations {
   readonly definition: Definition;
 }
 
-const LIMITS_OF_EDITION_1: ServiceLimits = {
-  queryMs: LIMITS.timeoutMs,
-  queryBytes: Number.POSITIVE_INFINITY,
+const LIMITS_OF_EDITION_1: Partial<ServiceLimits> = {
   applyMs: LIMITS.timeoutMs,
   applyBytes: Number.POSITIVE_INFINITY,
 };

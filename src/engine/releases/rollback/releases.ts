@@ -8,6 +8,7 @@ import { RECENT_WRITES_SCHEMA } from '../../merged/recent-writes.js';
 import type { MergedTables } from '../../merged/tables.js';
 import type { NameHistory } from '../../merged/name-history.js';
 import { progressIn } from '../forced/progress.js';
+import { convertedVersionIn } from '../unconverted-data.js';
 import { readNote, writeNote } from '../../sql/schema-notes.js';
 import { catalogOf } from '../../sql/statement-effects.js';
 import { hideSurplus } from './hide.js';
@@ -40,7 +41,7 @@ export function floorIn(db: Database, written: number): VersionFloor {
       version: written,
       reason: `an earlier release of hearsay has written version ${written}`,
     };
-  const since = progressIn(db)?.since ?? written;
+  const since = Math.max(progressIn(db)?.since ?? written, convertedVersionIn(db) + 1);
   return highestOf(noted, {
     version: since,
     reason: `version ${since} has created or converted these data`,
