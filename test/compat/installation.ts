@@ -1,6 +1,6 @@
 /** A build of hearsay, installed in a temporary project that has the services of the releases. */
 
-import { cpSync, mkdirSync, symlinkSync } from 'node:fs';
+import { cpSync, mkdirSync, readFileSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { expect } from 'chai';
@@ -15,6 +15,8 @@ export interface ServiceChoice {
   readonly name: string;
   readonly version?: number;
   readonly options?: object;
+  /** The service has the changes that follow `hearsay upgrade`. */
+  readonly isUpgraded?: boolean;
 }
 
 export interface Server {
@@ -51,13 +53,22 @@ export class Installation {
     return load(name);
   }
 
-  serviceFile({ name, version = 1, options = {} }: ServiceChoice): string {
+  serviceFile({ name, version = 1, options = {}, isUpgraded }: ServiceChoice): string {
+    const source = isUpgraded ? this.#upgradedSource(name) : `${name}.mjs`;
     const file = `service-${this.#serviceCount++}.mjs`;
     this.#project.write(
       file,
-      `import { ${name} } from './${name}.mjs';\nexport default ${name}(${version}, ${JSON.stringify(options)});`,
+      `import { ${name} } from './${source}';\nexport default ${name}(${version}, ${JSON.stringify(options)});`,
     );
     return this.path(file);
+  }
+
+  #upgradedSource(name: string): string {
+    const text = readFileSync(this.path(`${name}.mjs`), 'utf8')
+      .replace("'hearsay'", "'./upgraded.mjs'")
+      .replace('log(?), CAST(ceil(?) AS TEXT)', 'ln(?), CAST(ceil(?) AS INTEGER)');
+    this.#project.write(`${name}.next.mjs`, text);
+    return `${name}.next.mjs`;
   }
 
   async loadService(choice: ServiceChoice): Promise<Service> {

@@ -1,9 +1,10 @@
 /** Runs today's store in Chromium: on a release's IndexedDB, or to write the IndexedDB of this release. */
 
 import { once } from 'node:events';
+import { join } from 'node:path';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { build } from 'esbuild';
+import { build, type Plugin } from 'esbuild';
 import { ROOT } from '../../docs/pages.js';
 import { closePages, sharedBrowser } from '../../tools/page/browser.js';
 import type { ServiceChoice } from '../installation.js';
@@ -11,6 +12,15 @@ import type { IndexedDbDump } from './fixture.js';
 import type { Filled, Filling, Visit } from './visit-store.js';
 
 const SERVICES = './test/compat/releases/services';
+
+/** Like `Installation`, gives a service the changes that follow `hearsay upgrade`. */
+const UPGRADED: Plugin = {
+  name: 'upgraded',
+  setup: (bundler) =>
+    bundler.onResolve({ filter: /^hearsay$/ }, ({ importer }) =>
+      importer.endsWith('upgraded.mjs') ? null : { path: join(ROOT, SERVICES, 'upgraded.mjs') },
+    ),
+};
 
 /** With a service, the store holds its rows. Otherwise the store has optimistic functions. */
 function codeFor(service: ServiceChoice | null): string {
@@ -83,6 +93,7 @@ async function evaluate<Result>(service: ServiceChoice | null, call: string): Pr
   const { outputFiles } = await build({
     stdin: { contents: codeFor(service) + PAGE, resolveDir: ROOT },
     bundle: true,
+    plugins: service?.isUpgraded ? [UPGRADED] : [],
     write: false,
   });
   const browser = await sharedBrowser();

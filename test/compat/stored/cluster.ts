@@ -14,6 +14,7 @@ import type { Running } from '../../../src/server/shared/options.js';
 import { keptKeysIn } from '../../../src/tools/commands/serve.js';
 import { until } from '../../tools/cli/hearsay-process.js';
 import { type Fixture, keyFileOf, type Logins } from './fixture.js';
+import { run } from './recording.js';
 
 const TEN_YEARS_MS = 3650 * 86_400_000;
 
@@ -33,6 +34,8 @@ type Use = (url: string) => Promise<void>;
 
 /** Each method starts its processes, runs `use`, and stops them. */
 export interface FixtureCluster {
+  /** Converts all replicas with the old service. In edition 2, the branches keep their identities. */
+  upgrade(serviceFile: string, edition: 1 | 2): Promise<void>;
   /** `beforeBranches` runs while only the members and the front end have started. */
   whole(use: Use, beforeBranches?: Use): Promise<void>;
   /** One branch with its own front end, as `hearsay serve` runs it. */
@@ -81,6 +84,14 @@ export async function clusterOf(
     until('the cluster to be ready', () => running.every((each) => each.isReady()) || null);
 
   return {
+    async upgrade(serviceFile, edition) {
+      await run(
+        ...['upgrade', '--service', serviceFile, '--data', data, `--clock-offset=${clockOffsetMs}`],
+        ...['--keep-history', '3650d', ...(postgresUrl ? ['--state', postgresUrl] : [])],
+        ...(edition === 2 ? ['--keep-identity'] : []),
+      );
+    },
+
     async whole(use, beforeBranches) {
       const release = pinDials(ports, closedPort);
       const replicas: Running[] = [];

@@ -35,6 +35,12 @@ export interface Site {
   readonly postgres?: LonePostgres | null;
 }
 
+/** The services whose data need `hearsay upgrade`. */
+const OLD_EDITIONS: Readonly<Record<string, 1 | 2>> = {
+  ...{ shelf: 1, tasks: 1 },
+  ...{ till: 2, desk: 2, wiki: 2, raffle: 2, handbook: 2 },
+};
+
 export const fixturesIn = (folder: string): [name: string, fixture: Fixture][] =>
   readdirSync(folder)
     .filter((file) => file.endsWith('.json'))
@@ -175,10 +181,15 @@ const damageIn = (data: string): string[] =>
     .map((file) => basename(file))
     .filter((name) => name.includes('damaged'));
 
-export async function openFixture(site: Site, fixture: Fixture): Promise<void> {
+export async function openFixture(site: Site, recorded: Fixture): Promise<void> {
   const { folder, installation, postgres } = site;
+  const edition = OLD_EDITIONS[recorded.service.name];
+  const fixture = {
+    ...recorded,
+    service: { ...recorded.service, isUpgraded: edition !== undefined },
+  };
   const builtIn = services.get(fixture.service.name);
-  const code = builtIn?.name ?? installation.serviceFile(fixture.service);
+  const code = builtIn?.name ?? installation.serviceFile(recorded.service);
   const service = builtIn ?? (await installation.loadService(fixture.service));
   const source = unpack(site, fixture.file);
   const data = fixture.isRestored ? mkdtempSync(installation.path('restored-')) : source;
@@ -193,6 +204,7 @@ export async function openFixture(site: Site, fixture: Fixture): Promise<void> {
     expectKept(await heritageIn({ data, service: service.name, name }), inherited, name);
   const recordedDamage = damageIn(data);
   const cluster = await clusterOf(fixture, service, data, fixture.postgres && postgres?.url);
+  if (edition !== undefined && !fixture.isRestored) await cluster.upgrade(code, edition);
   if (logins) await cluster.branchAlone(logins, (url) => expectLogins(url, data, logins));
   let { identity } = fixture;
   const withClient =
