@@ -31,10 +31,10 @@ export const LIMITS = {
   /** A write time's lead over the members' median clock. Beyond: INVALID. */
   stampAheadMs: 60_000,
   /**
-   * The downtime that a replica believes if it starts without a peer; `--max-downtime` sets it. Beyond: write times
+   * The downtime or sleep that a replica believes while it hears no member; `--max-downtime` sets it. Beyond: write times
    * continue from the data, with a warning.
    */
-  downtimeMs: 22 * 3_600_000,
+  downtimeMs: 35 * 86_400_000,
   /** A token. Identity providers add kilobytes of claims. Beyond: rejected. */
   tokenLength: 16 * 1024,
   /** Age of an identity provider's stored keys (rule M8). Beyond: users wait for the provider. */

@@ -282,7 +282,7 @@ export const REPLICA_FLAGS = {
   ),
   maxDowntimeMs: flag(
     '--max-downtime DURATION',
-    `after a start without a peer, believe a clock that shows up to this much downtime (default: ${LIMITS.downtimeMs / HOUR_MS}h)`,
+    `while no member is heard, believe a clock that shows up to this much downtime or sleep (default: ${LIMITS.downtimeMs / (24 * HOUR_MS)}d)`,
     keepingTime,
   ),
   keepHistoryMs: flag(

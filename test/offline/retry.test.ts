@@ -306,7 +306,7 @@ describe('a store whose cluster was restored', function () {
         expect(await tab.store.outcome(id)).to.include({ outcome: 'done' });
         expect((await scene.item()).sold).to.equal(2);
       },
-      21 * DAY_MS,
+      40 * DAY_MS,
     ));
 
   it('reports the losses from before a logout, of which it has kept no contents', () =>

@@ -57,7 +57,8 @@ export const farClockJump: FaultKind = {
     const outside = [...world.sites, ...world.frontends]
       .map(({ name }) => name)
       .filter((name) => !inside.includes(name));
-    const days = random.pick([3, 365, 365, -3, -365]);
+    // A replica that is cut off takes a shorter jump ahead for downtime (rule A31).
+    const days = random.pick([40, 365, 365, -3, -365]);
     const isCutOff = random.chance(1, 2);
     scene.note(
       `the clock of ${inside.join(' and ')} jumps by ${days} days${isCutOff ? ', cut off' : ''}`,

@@ -257,6 +257,8 @@ interface BacklogState extends BacklogExtent {
 export class TimeState {
   /** The median of the members' clocks; null until this start has heard another member. */
   agreedOffsetMs: number | null = null;
+  /** Whether this replica's clock agreed with that median at the last heartbeat of a member. */
+  isClockConfirmed = false;
   /** Attested by the data at the start, or by a period of probation; null before the first reading. */
   provenOffsetMs: number | null = null;
   /** The current period, and the earliest trusted time in it. */

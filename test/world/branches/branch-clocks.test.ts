@@ -77,6 +77,17 @@ describe('a branch', function () {
     expect(await sell()).to.equal(0);
   });
 
+  it('dates a sale rightly if it starts without its link after a month', async () => {
+    await start();
+    await scene.cutOff('br-1');
+    for (const site of world.sites) await world.until(site.shutDown());
+    await world.run(32 * 24 * HOUR_MS);
+    for (const site of world.sites) await world.until(site.start());
+    await world.run(HEARD_MS);
+    expect(await sell()).to.equal(0);
+    expect(await status()).not.to.match(/clock/);
+  });
+
   for (const [side, errorMs, doubt] of [
     ['behind', -8 * YEAR_MS, /br-1 dates updates \d+ days after its clock/],
     ['ahead', 8 * YEAR_MS, /br-1 dates updates \d+ days before its clock/],

@@ -74,6 +74,20 @@ describe('a shop without a link', () => {
 
   const warnings = (): string[] => world.said.filter((line) => line.includes('dates updates'));
 
+  async function priceAtOffice(): Promise<unknown> {
+    const office = await world.client(['rm-1'], { user: 'till' });
+    return (await world.until(office.query('price'))).value;
+  }
+
+  async function expectLaterPriceWins(): Promise<void> {
+    await setPrice('rm-1', 1);
+    expect(await setPrice(SHOP, 2)).to.equal(0);
+    expect(warnings()).to.deep.equal([]);
+    mend(world, LINKS);
+    await world.run(3 * HEARD_MS);
+    expect(await priceAtOffice()).to.include({ price: 2 });
+  }
+
   it("gives each morning's update the morning's time, so its later price wins", async () => {
     await start();
     for (const hours of [14, 16, 14, 21]) {
@@ -81,18 +95,32 @@ describe('a shop without a link', () => {
       await setPrice('rm-1', 1);
       expect(await setPrice(SHOP, 2)).to.equal(0);
     }
-    expect(warnings()).to.deep.equal([]);
-    mend(world, LINKS);
-    await world.run(3 * HEARD_MS);
-    const office = await world.client(['rm-1'], { user: 'till' });
-    expect((await world.until(office.query('price'))).value).to.include({ price: 2 });
+    await expectLaterPriceWins();
   });
 
-  it('warns after a weekend, with the remedy, until it hears a member', async () => {
+  for (const [pause, hours] of [
+    ['a weekend', 62],
+    ['a month', 32 * 24],
+  ] as const) {
+    it(`dates updates rightly after ${pause}`, async () => {
+      await start();
+      await closeFor(hours);
+      await expectLaterPriceWins();
+    });
+
+    it(`dates updates rightly after its machine has slept for ${pause}`, async () => {
+      await start();
+      skip(hours);
+      await world.run(HEARD_MS);
+      await expectLaterPriceWins();
+    });
+  }
+
+  it('warns after a season, with the remedy, until it hears a member', async () => {
     await start();
-    await closeFor(62);
-    expect(await setPrice(SHOP, 1)).to.equal(62);
-    const warning = /rm-3 dates updates 3 days before its clock.* --max-downtime 4d/;
+    await closeFor(90 * 24 - 1);
+    expect(await setPrice(SHOP, 1)).to.equal(90 * 24 - 1);
+    const warning = /rm-3 dates updates 90 days before its clock.* --max-downtime 91d/;
     expect(await status()).to.match(warning);
     expect(warnings()).to.have.length(1).and.to.match(warning);
     mend(world, LINKS);
@@ -101,9 +129,9 @@ describe('a shop without a link', () => {
     expect(await status()).not.to.match(/clock/);
   });
 
-  it('believes a weekend with that remedy, but not a year', async () => {
-    await start({ maxDowntimeMs: 96 * HOUR_MS });
-    await closeFor(62);
+  it('believes a season with that remedy, but not a year', async () => {
+    await start({ maxDowntimeMs: 91 * 24 * HOUR_MS });
+    await closeFor(90 * 24);
     expect(await setPrice(SHOP, 1)).to.equal(0);
     world.replica(SHOP).stepClock(365 * 24 * HOUR_MS);
     await closeFor(0);
@@ -111,19 +139,28 @@ describe('a shop without a link', () => {
     expect(await status()).to.include('365 days before its clock');
   });
 
-  it('does not believe a date that is one day ahead', async () => {
+  it('takes no clock for a sleep that the members have found wrong', async () => {
     await start();
-    world.replica(SHOP).stepClock(24 * HOUR_MS);
-    await closeFor(0);
+    mend(world, LINKS);
+    world.replica(SHOP).stepClock(3 * HOUR_MS);
+    await world.run(3 * HEARD_MS);
+    cut(world, LINKS, 100);
+    await world.run(HEARD_MS);
     expect(await setPrice(SHOP, 1)).to.equal(0);
   });
 
-  it('warns after its machine has slept, until a restart', async () => {
+  it('keeps all updates working after it has believed a date that is a week ahead', async () => {
     await start();
-    skip(14);
-    await world.run(HEARD_MS);
-    expect(await status()).to.include('14 hours before its clock');
+    world.replica(SHOP).stepClock(7 * 24 * HOUR_MS);
     await closeFor(0);
-    expect(await setPrice(SHOP, 1)).to.equal(0);
+    await setPrice(SHOP, 1);
+    world.replica(SHOP).stepClock(-7 * 24 * HOUR_MS);
+    mend(world, LINKS);
+    await world.run(3 * HEARD_MS);
+    await setPrice(SHOP, 2);
+    await world.run(HEARD_MS);
+    await setPrice('rm-1', 3);
+    expect(await priceAtOffice()).to.include({ price: 3 });
+    expect(await status()).to.include('write times are 7 days ahead of the clocks');
   });
 });

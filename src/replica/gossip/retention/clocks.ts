@@ -29,7 +29,8 @@ export function trustedTime(
   const { agreedOffsetMs, provenOffsetMs } = state.time;
   if (agreedOffsetMs !== null) {
     const agreedMs = Math.floor(nowMs + agreedOffsetMs);
-    return Math.abs(wallMs - agreedMs) <= CLOCK_WRONG_MS ? wallMs : agreedMs;
+    const aheadMs = wallMs - agreedMs;
+    return Math.abs(aheadMs) <= CLOCK_WRONG_MS || mayHaveSlept(state, aheadMs) ? wallMs : agreedMs;
   }
   if (provenOffsetMs === null) return wallMs;
   // A replica that starts alone cannot tell a long downtime from a clock that is ahead.
@@ -39,6 +40,13 @@ export function trustedTime(
   const isBehind = state.self.branch !== undefined && provenMs - wallMs > LIMITS.stampAheadMs;
   return isBehind ? provenMs : wallMs;
 }
+
+/** The monotonic clock stands still while the machine sleeps, so a right wall clock then jumps ahead. */
+const mayHaveSlept = (state: GossipState, aheadMs: number): boolean =>
+  state.time.isClockConfirmed &&
+  aheadMs > 0 &&
+  aheadMs <= state.tuning.maxDowntimeMs &&
+  heardOffsets(state).length === 0;
 
 /** How far this replica's clock is ahead of the trusted time while no member can decide between them, ms. Else 0. */
 export function clockDoubtedMs(state: GossipState, nowMs: number): number {
@@ -82,6 +90,9 @@ export function hearClock({ state, nowMs }: Turn, peer: Peer, wallMs: number): v
   if (wallMs === 0) return;
   peer.wallOffsetMs = wallMs - nowMs;
   agreeOnTime(state);
+  const { time, wallOffsetMs } = state;
+  if (wallOffsetMs !== null && time.agreedOffsetMs !== null)
+    time.isClockConfirmed = Math.abs(wallOffsetMs - time.agreedOffsetMs) <= CLOCK_WRONG_MS;
 }
 
 /** The latest time that the stored data attest; null in a new cluster. */
