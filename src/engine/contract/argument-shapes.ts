@@ -83,7 +83,6 @@ const FORMATS: ReadonlyMap<string | undefined, string> = new Map(
     guid: 'a UUID',
     date: 'a date as YYYY-MM-DD',
     time: 'a time such as 18:30:00',
-    datetime: DATE_TIME,
     'date-time': DATE_TIME,
     duration: 'a duration such as PT90M',
     ipv4: 'an IPv4 address',
@@ -96,6 +95,16 @@ const FORMATS: ReadonlyMap<string | undefined, string> = new Map(
 );
 
 export const formatWords = (format: string | undefined): string | undefined => FORMATS.get(format);
+
+/** Gives an example with the precision that the schema demands. `pattern` is that of a zod issue, between slashes. */
+export function dateTimeWords(pattern = '//'): string {
+  const fractions = Array.from({ length: 9 }, (_, n) => `:00.${'0'.repeat(n + 1)}`);
+  const allowed = new RegExp(pattern.slice(1, pattern.lastIndexOf('/')));
+  const example = [':00', '', ...fractions]
+    .map((seconds) => `2030-12-31T18:30${seconds}Z`)
+    .find((each) => allowed.test(each));
+  return example === undefined ? DATE_TIME : `a date and time such as ${example}`;
+}
 
 export const oneOfWords = (values: readonly unknown[]): string =>
   values

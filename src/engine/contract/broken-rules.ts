@@ -3,7 +3,13 @@
 import type { z } from 'zod';
 import { counted } from '../../base/text/phrases.js';
 import { isoTimeOf } from '../environment/update-time.js';
-import { allowedBy, formatWords, oneOfWords, type Shape } from './argument-shapes.js';
+import {
+  allowedBy,
+  dateTimeWords,
+  formatWords,
+  oneOfWords,
+  type Shape,
+} from './argument-shapes.js';
 
 export type Issue = z.core.$ZodIssue;
 
@@ -92,6 +98,8 @@ function formatRule(issue: z.core.$ZodStringFormatIssues): string {
       return `end with ${JSON.stringify(issue.suffix)}`;
     case 'includes':
       return `contain ${JSON.stringify(issue.includes)}`;
+    case 'datetime':
+      return `be ${dateTimeWords(issue.pattern)}`;
     case 'url':
       if (issue.pattern === undefined) return `be ${formatWords('url')}`;
       return `be a URL whose protocol or host matches /${issue.pattern}/`;

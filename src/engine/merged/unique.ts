@@ -5,6 +5,7 @@
 
 import type { ArgumentIssue } from '../../base/errors.js';
 import type { Database, SqlValue } from '../../platform/ports/database.js';
+import { isSameInstant, prefixesOf, variationOf } from './instants.js';
 import { listOf } from './stored-layout.js';
 import type { MergedTable, RowKey } from './table.js';
 import type { MergedWrite } from './write.js';
@@ -32,7 +33,7 @@ export function duplicateAfter(
   return null;
 }
 
-/** Whether another row has the same values in `columns` as the row with this key. */
+/** Whether another row has the same values in `columns` as the row with this key. Datetimes are the same if their instants are. */
 export function isDuplicate(
   db: Database,
   table: MergedTable,
@@ -41,14 +42,44 @@ export function isDuplicate(
   scopeLength = 0,
 ): boolean {
   const keys = table.key.map((column) => column.name);
-  const terms = [
-    ...keys.map((column) => `own."${column}" = ?`),
-    ...[...keys.slice(0, scopeLength), ...columns].map(
-      (column) => `other."${column}" = own."${column}"`,
-    ),
-  ];
-  const rows = `FROM "${table.name}" own CROSS JOIN "${table.name}" other WHERE ${terms.join(' AND ')}`;
-  return db.get(`SELECT 1 ${rows} LIMIT 1 OFFSET 1`, key) !== undefined;
+  const times = columns.flatMap((name) => {
+    const column = [...table.key, ...table.columns].find((each) => each.name === name);
+    const variation = column && variationOf(column);
+    return variation ? { name, variation } : [];
+  });
+  const names = times.map(({ name }) => name);
+  const ownRow = keys.map((column) => `own."${column}" = ?`).join(' AND ');
+  const isEqual = (column: string): string => `other."${column}" = own."${column}"`;
+  const terms = [ownRow, ...keys.slice(0, scopeLength).map(isEqual)];
+  const [own, other] = [`"${table.name}" own`, `"${table.name}" other`];
+  const [first] = times;
+  if (first === undefined) {
+    terms.push(...columns.map(isEqual));
+    const rows = `FROM ${own} CROSS JOIN ${other} WHERE ${terms.join(' AND ')}`;
+    return db.get(`SELECT 1 ${rows} LIMIT 1 OFFSET 1`, key) !== undefined;
+  }
+  const row = db.get(`SELECT ${listOf(names)} FROM ${own} WHERE ${ownRow}`, key);
+  const text = row?.[first.name];
+  if (typeof text !== 'string') return false;
+  const prefixes = prefixesOf(text, first.variation);
+  const at = columns.indexOf(first.name);
+  const later = columns.slice(at).filter((name) => !names.includes(name));
+  terms.push(
+    ...columns.slice(0, at).map(isEqual),
+    `other."${first.name}" BETWEEN prefix.column1 AND prefix.column1 || '~'`,
+    // The plus keeps SQLite from preferring an index without the time.
+    ...later.map((column) => `+${isEqual(column)}`),
+  );
+  const candidates = db.all(
+    `SELECT ${names.map((name) => `other."${name}" AS "${name}"`).join(', ')}
+    FROM ${own} CROSS JOIN (VALUES ${prefixes.map(() => '(?)').join(', ')}) prefix CROSS JOIN ${other}
+    WHERE ${terms.join(' AND ')}`,
+    [...prefixes, ...key],
+  );
+  const equal = candidates.filter((each) =>
+    names.every((name) => isSameInstant(each[name], row?.[name])),
+  );
+  return equal.length > 1;
 }
 
 const setsAnyOf = (write: MergedWrite, columns: readonly string[]): boolean =>
