@@ -39,8 +39,9 @@ describe('a causal update', function () {
     expect(await write({ units: -Number.MAX_SAFE_INTEGER })).to.equal('done');
   });
 
-  it('is refused once a logged call of its operation has run a mistake', async () => {
-    const write = await begin(
+  const [right, wrong] = ["DELETE FROM tips WHERE id = 'a'", 'DELETE FROM tips WHERE "di" <> 1'];
+  const beginWithSql = () =>
+    begin(
       defineService({
         ...{ name: 'tips', queries: {} },
         schema: { causal: 'CREATE TABLE tips (id TEXT PRIMARY KEY) WITHOUT ROWID' },
@@ -52,7 +53,14 @@ describe('a causal update', function () {
         },
       }),
     );
-    const [right, wrong] = ["DELETE FROM tips WHERE id = 'a'", 'DELETE FROM tips WHERE "di" <> 1'];
+
+  it('is refused if the first logged call of its operation has a mistake', async () => {
+    const write = await beginWithSql();
+    expect(await write({ sql: wrong })).to.include('"di" is no column');
+  });
+
+  it('is refused once a later call has run a mistake', async () => {
+    const write = await beginWithSql();
     for (const sql of [right, right, wrong]) expect(await write({ sql })).to.equal('done');
     expect(await write({ sql: wrong })).to.include('"di" is no column');
   });
