@@ -366,11 +366,17 @@ describe('the rows of typed statements', () => {
     }
   });
 
-  it('fail a check if a plugin would change them, and still answer a query', () => {
+  it('fail if a plugin would change them, except in a logged call', () => {
     const words = people.select('word');
     const parsed = words.withPlugin(new ParseJSONResultsPlugin());
-    expect(() => rowsOf(parsed, 'check')).to.throw('change the rows in the service');
-    expect(rowsOf(parsed)).to.deep.equal(rowsOf(words));
+    for (const kind of ['query', 'check'] as const)
+      expect(() => rowsOf(parsed, kind)).to.throw('change the rows in the service');
+    db.run('DELETE FROM options');
+    db.run("INSERT INTO options (id, word) VALUES (1, '[]')");
+    const stored = kysely.selectFrom('options').select('word');
+    expect(rowsOf(stored.withPlugin(new ParseJSONResultsPlugin()), 'apply')).to.deep.equal([
+      { word: '[]' },
+    ]);
     expect(rowsOf(parsed.where('id', '=', ''), 'check')).to.deep.equal([]);
   });
 
@@ -510,11 +516,10 @@ describe('the rows of typed statements', () => {
     const on = (pathOf('card', '->>', ['on']) as unknown as ReturnType<typeof sql>).as('v');
     expect(rowsOf(first.select(on))).to.deep.equal([{ v: true }]);
     const outer = kysely.selectFrom(first.select(own).as('inner')).select('v');
-    expect(() => rowsOf(outer, 'check')).to.throw('read its JSON path with ->');
-    expect(rowsOf(outer), 'it may be text').to.deep.equal([
-      { v: JSON.stringify(PEOPLE[0]?.card.own) },
-    ]);
-    expect(warnings.join()).to.include('read its JSON path with ->');
+    for (const kind of ['query', 'check'] as const)
+      expect(() => rowsOf(outer, kind)).to.throw('read its JSON path with ->');
+    const withArrow = first.select(named(pathOf('card', '->', ['own']))).as('inner');
+    expect(rowsOf(kysely.selectFrom(withArrow).select('v'))).to.deep.equal([{ v: ['York'] }]);
   });
 
   it('take an INTEGER or TEXT column as the fallback of a boolean or a list', () => {
@@ -571,10 +576,12 @@ describe('the rows of typed statements', () => {
     ]) {
       expect(readBack('is_on', yes, term)).to.deep.equal(yes.map(() => true));
       expect(readBack('is_on', no, term)).to.deep.equal(no.map(() => false));
-      expect(readBack('is_on', ['ja', ''], term)).to.deep.equal([true, false]);
+      for (const word of ['nein', 'disabled'])
+        expect(() => readBack('is_on', [word], term)).to.throw('neither true nor false');
     }
-    rowsOf(kysely.selectFrom('options').select('is_on'));
-    expect(warnings.join()).to.contain('the BOOLEAN column is_on holds an unknown text');
+    const stored = kysely.selectFrom('options').select('is_on');
+    expect(rowsOf(stored, 'apply'), 'a logged call').to.deep.equal([{ is_on: true }]);
+    expect(warnings.join()).to.contain('the BOOLEAN column is_on holds a text that is neither');
     expect(readBack('is_on', [null], eb.fn.coalesce('is_on', eb.val('no')))).to.deep.equal(['no']);
   });
 

@@ -71,8 +71,11 @@ const OPAQUE =
   'comes from z.custom or a transform, whose type is unknown: read its JSON path with ->';
 const OPAQUE_TEXT = `may hold a list, an object or their text, because it ${OPAQUE}`;
 
-/** Whether this mistake may have put text in the place of a list or an object. */
-export const isOpaqueText = (mistake: string): boolean => mistake.endsWith(OPAQUE_TEXT);
+const UNKNOWN_WORD = `holds a text that is neither true nor false: ${CORRECT_ROW}`;
+
+/** Whether this mistake may have put text in the place of a list or an object, or true in the place of false. */
+export const isMisreading = (mistake: string): boolean =>
+  mistake.endsWith(OPAQUE_TEXT) || mistake.endsWith(UNKNOWN_WORD);
 
 /** `->>` returns a list as it returns its JSON text, and true as 1. Released programs read texts and numbers in this way. */
 function checkOpaque(column: string, stored: unknown, mistakes: Set<string>): void {
@@ -108,11 +111,9 @@ function decodedText(
 ): unknown {
   if (isOnlyBoolean(encoding, stored)) {
     if (FALSE_TEXT.test(stored.trim())) return false;
-    // A service of release 0.3.0 may rely on a word such as "ja".
+    // Logged calls have read a word such as "ja" as true.
     if (!TRUE_TEXT.test(stored.trim()))
-      mistakes.add(
-        `the BOOLEAN column ${column} holds an unknown text, which counts as true: ${CORRECT_ROW}`,
-      );
+      mistakes.add(`the BOOLEAN column ${column} ${UNKNOWN_WORD}`);
     return true;
   }
   if (!encoding.some(isJsonText)) return stored;

@@ -6,7 +6,7 @@ import { shortened } from '../../base/text/phrases.js';
 import type { Database, SqlValue } from '../../platform/ports/database.js';
 import { runningWriter } from '../sql/running-calls.js';
 import type { Caller } from '../sql/statement.js';
-import { decodeRow, isOpaqueText, mixturesIn, type Row } from './decode.js';
+import { decodeRow, isMisreading, mixturesIn, type Row } from './decode.js';
 import { type Compiled, storedValuesOf } from './dialect.js';
 import { type Columns, needsDecoding, type TableColumns } from './encodings.js';
 import { adoptTwins, withTwins } from './mixed-paths.js';
@@ -47,14 +47,14 @@ export function typedRows(
     decodeRow(row, encoded, mistakes);
     if (extended !== undefined) adoptTwins(row, twinned);
   }
-  // A rule or check must not decide on a row that may be wrong.
-  if (db.decides === true) {
-    const opaque = [...mistakes].find(isOpaqueText);
-    if (opaque !== undefined) throw new InvariantError(opaque);
-  }
+  const misreading = [...mistakes].find(isMisreading);
+  if (misreading !== undefined && !isLoggedCall()) throw new InvariantError(misreading);
   warn(db, compiled, mistakes);
   return rows;
 }
+
+/** A logged call must replay as it ran, also on a row that may be wrong. */
+export const isLoggedCall = (): boolean => runningWriter()?.isLogged === true;
 
 export const encodedAmong = (columns: Columns): Columns =>
   columns.filter(([, encoding]) => encoding.some(needsDecoding));
