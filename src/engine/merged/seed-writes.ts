@@ -1,4 +1,4 @@
-/** Runs the writes of a `seed`, and notes those that lose data. A seed may mean them, so they lead only to warnings. */
+/** Runs the writes of a `seed`, and notes those that lose data. */
 
 import { counted } from '../../base/text/phrases.js';
 import type { Database } from '../../platform/ports/database.js';
@@ -12,15 +12,15 @@ import type { ObservingSchedule } from './write-schedule.js';
 const EXAMPLES = 5;
 
 const LOSSES = {
-  put: 'replaced an earlier row with the same key',
+  put: 'replaced an earlier row with the same key and other values',
   ensure: 'been left out, because an earlier row has the same key and other values',
   edit: 'been left out, because the row was missing',
 } as const;
 
 const REMEDIES = {
-  put: 'give each row its own key, or use db.ensure if equal rows may repeat',
+  put: 'give each row its own key; to keep the first row use db.ensure, and to keep the last db.remove before db.put',
   ensure: 'give each row its own key',
-  edit: 'put each row before you patch it or add to it',
+  edit: "put each row before you patch it or add to it, or pass { ifMissing: 'skip' }",
 } as const;
 
 type Loss = keyof typeof LOSSES;
@@ -57,17 +57,17 @@ export class SeedWrites implements ObservingSchedule {
       if (isDuplicate(this.#db, write.table, columns, write.key)) this.#note(write, columns);
   }
 
+  /** An `ensure` declares that the first row counts, so its losses do not stop the seed. */
+  warnings(tables: MergedTables): string[] {
+    return [...tables.values()].flatMap((table) => this.#describe(table, 'ensure'));
+  }
+
   /** The duplicates are counted in the tables, because SQL writes too, and a later write may have removed one. */
-  *warnings(tables: MergedTables): Generator<string> {
+  *faults(tables: MergedTables): Generator<string> {
     for (const table of tables.values()) {
       const tallies = this.#tallies.get(table);
-      for (const loss of Object.keys(LOSSES) as Loss[]) {
-        const { count = 0, examples = [] } = tallies?.get(loss) ?? {};
-        if (count === 0) continue;
-        const writes = counted(count, 'write');
-        const rest = count > examples.length ? ', and more' : '';
-        yield `in seed, ${writes} to ${table.name} ${count === 1 ? 'has' : 'have'} ${LOSSES[loss]}: ${listOf(table, examples)}${rest}; ${REMEDIES[loss]}`;
-      }
+      yield* this.#describe(table, 'put');
+      yield* this.#describe(table, 'edit');
       for (const columns of table.unique) {
         const duplicates = describeDuplicates(this.#db, { table: table.name, columns });
         if (duplicates === null) continue;
@@ -75,9 +75,19 @@ export class SeedWrites implements ObservingSchedule {
           isDuplicate(this.#db, table, columns, key),
         );
         const rows = examples.length === 0 ? '' : `: ${listOf(table, examples)}`;
-        yield `after seed, ${duplicates}${rows}; correct the data, or change those rows by an update`;
+        yield `after seed, ${duplicates}${rows}; correct the data`;
       }
     }
+  }
+
+  #describe(table: MergedTable, loss: Loss): string[] {
+    const { count = 0, examples = [] } = this.#tallies.get(table)?.get(loss) ?? {};
+    if (count === 0) return [];
+    const writes = `${counted(count, 'write')} to ${table.name} ${count === 1 ? 'has' : 'have'}`;
+    const rest = count > examples.length ? ', and more' : '';
+    return [
+      `in seed, ${writes} ${LOSSES[loss]}: ${listOf(table, examples)}${rest}; ${REMEDIES[loss]}`,
+    ];
   }
 
   #lossBy(write: MergedWrite): Loss | null {
@@ -85,9 +95,8 @@ export class SeedWrites implements ObservingSchedule {
     const { table, key, method } = write;
     const exists = table.has(this.#db, key);
     if (!('values' in write)) return exists || write.ifMissing === 'skip' ? null : 'edit';
-    if (!exists) return null;
-    if (method === 'put') return 'put';
-    return table.hasValues(this.#db, key, write.values) ? null : 'ensure';
+    if (!exists || table.hasValues(this.#db, key, write.values)) return null;
+    return method === 'put' ? 'put' : 'ensure';
   }
 
   #note({ table, key }: MergedWrite, topic: Loss | readonly string[]): void {

@@ -49,42 +49,65 @@ describe('a seed', () => {
     return { state, warnings: notices.filter((notice) => /^(?:in|after) seed/.test(notice)) };
   }
   const warningsOf = async (csv: string, seed: Seed) => (await run(csv, seed)).warnings;
+  const faultOf = (csv: string, seed: Seed) =>
+    run(csv, seed).then(
+      () => expect.fail('the seed has passed'),
+      (error: Error) => error.message,
+    );
   const rowsIn = (source: Parameters<Seed>[1]) =>
     source.records('people.csv', z.object({ id, mail }));
   const putting: Seed = (db, source) => {
     for (const row of rowsIn(source)) db.put('people', row);
   };
 
-  it('names the lines whose put replaces a row', async () => {
-    expect(await warningsOf('1,a\n2,b\n1,c\n1,d', putting)).to.deep.equal([
-      'in seed, 2 writes to people have replaced an earlier row with the same key: {"id":"1"} (line 4 of people.csv), ' +
-        '{"id":"1"} (line 5 of people.csv); give each row its own key, or use db.ensure if equal rows may repeat',
-    ]);
-    const [many] = await warningsOf('7,a\n'.repeat(2000), putting);
+  it('fails with the lines whose put replaces another row', async () => {
+    expect(await faultOf('1,a\n2,b\n1,c\n1,d', putting)).to.include(
+      'in seed, 2 writes to people have replaced an earlier row with the same key and other values: ' +
+        '{"id":"1"} (line 4 of people.csv), {"id":"1"} (line 5 of people.csv); give each row its own key',
+    );
+    const many = await faultOf('7,a\n7,b\n'.repeat(1000), putting);
     expect(many).to.match(/^in seed, 1999 writes .*\(line 7 of people.csv\), and more;/);
   });
 
+  it('may repeat an equal row, and replace a row that it has removed', async () => {
+    expect(await warningsOf('1,a\n1,A', putting)).to.deep.equal([]);
+    const replacing: Seed = (db, source) => {
+      for (const row of rowsIn(source)) {
+        db.remove('people', { id: row.id });
+        db.put('people', row);
+      }
+    };
+    expect(await warningsOf('1,a\n1,b', replacing)).to.deep.equal([]);
+  });
+
   it('names no line if it has read all rows before it writes', async () => {
-    const [warning] = await warningsOf('1,a\n1,b\n2,c', (db, source) => {
+    const fault = await faultOf('1,a\n1,b\n2,c', (db, source) => {
       for (const row of Array.from(rowsIn(source))) db.put('people', row);
     });
-    expect(warning).to.include('the same key: {"id":"1"}; give');
+    expect(fault).to.include('other values: {"id":"1"}; give');
   });
 
-  it('reports an ensure only if its values are lost, and an edit of a missing row', async () => {
+  it('reports an ensure only if its values are lost', async () => {
     const warnings = await warningsOf('1,a\n1,a\n1,b', (db, source) => {
       for (const row of rowsIn(source)) db.ensure('people', row);
-      db.add('people', { id: '1' }, { visits: 1 });
-      db.add('people', { id: '8' }, { visits: 1 }, { ifMissing: 'skip' });
-      db.add('people', { id: '9' }, { visits: 1 });
     });
-    expect(warnings).to.have.length(2);
+    expect(warnings).to.have.length(1);
     expect(warnings[0]).to.match(/1 write .* other values: {"id":"1"} \(line 4 of people.csv\);/);
-    expect(warnings[1]).to.match(/1 write .* the row was missing: {"id":"9"};/);
   });
 
-  it('reports the duplicates of a unique column that remain, also those of its SQL', async () => {
-    expect((await warningsOf('1,ann\n2,bob\n3,Ann', putting)).join()).to.include(
+  it('fails for an edit of a missing row, unless the edit may be skipped', async () => {
+    const fault = await faultOf('1,a', (db, source) => {
+      putting(db, source);
+      db.add('people', { id: '1' }, { visits: 1 });
+      db.add('people', { id: '7' }, { visits: 1 }, { ifMissing: 'skip' });
+      db.patch('people', { id: '8' }, { mail: 'b' });
+      db.add('people', { id: '9' }, { visits: 1 });
+    });
+    expect(fault).to.match(/2 writes .* the row was missing: {"id":"8"}, {"id":"9"};/);
+  });
+
+  it('fails for the duplicates of a unique column that remain, also those of its SQL', async () => {
+    expect(await faultOf('1,ann\n2,bob\n3,Ann', putting)).to.include(
       'share {"mail":"ann"}, although mail is unique: {"id":"3"} (line 4 of people.csv);',
     );
     const thenRunning =
@@ -96,9 +119,9 @@ describe('a seed', () => {
     expect(await warningsOf('1,a\n2,a', thenRunning('UPDATE people SET mail = id'))).to.deep.equal(
       [],
     );
-    expect(
-      (await warningsOf('1,a\n2,b', thenRunning("UPDATE people SET mail = 'x'"))).join(),
-    ).to.include('share {"mail":"x"}');
+    expect(await faultOf('1,a\n2,b', thenRunning("UPDATE people SET mail = 'x'"))).to.include(
+      'share {"mail":"x"}',
+    );
   });
 
   it('builds a state beyond its caches in a temporary file, which leaves nothing behind', async () => {
