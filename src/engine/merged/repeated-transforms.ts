@@ -3,13 +3,12 @@
  * table. The service's author removes one of the two. Only a logged call must keep both, so that it replays as it ran.
  */
 
-import { z } from 'zod';
 import { show } from '../../base/text/phrases.js';
 import { isSame } from '../../base/json/same-values.js';
-import type { ApplyContext, Arguments, Update, WriteTime } from '../contract/contract.js';
+import type { Update } from '../contract/contract.js';
 import { type AnySchema, transformsIn } from '../contract/schema-parts.js';
-import { atTime } from '../environment/update-time.js';
 import type { TableDefinitions } from './definition.js';
+import { loggingOf, parse, schemasOf, writesOnSamples } from './sampled-writes.js';
 import { sampleOf, VARIANTS } from './samples.js';
 import type { Logging } from './table-writer.js';
 
@@ -101,25 +100,9 @@ export class RepeatedTransforms {
   }
 }
 
-const loggingOf = (update: Update): Logging => ('logs' in update && update.logs) || 'writes';
-
 function effectOf({ examples: [{ given, once, twice }] }: Suspect): string {
   const second = twice === undefined ? 'is rejected' : show(twice);
   return `${show(given)} becomes ${show(once)} and then ${second}`;
-}
-
-const schemasOf = ({ args, lookup }: Update): AnySchema[] =>
-  lookup === undefined ? [args] : [args, lookup.found];
-
-const atFixedTime = <Result>(work: () => Result): Result => atTime(0, '', work);
-
-/** Returns undefined if the schema rejects the value, or if the service's code throws. */
-function parse(schema: AnySchema, value: unknown): unknown {
-  try {
-    return atFixedTime(() => z.safeParse(schema, structuredClone(value)).data);
-  } catch {
-    return undefined;
-  }
 }
 
 function columnTransformsOf(tables: TableDefinitions): ColumnTransform[] {
@@ -151,12 +134,9 @@ function examplesOf(schema: AnySchema): Example[] {
 function reachesColumn({ update, argument, table, column, examples }: Suspect): boolean {
   const reaches = (variant: number, example: Example): boolean => {
     const fixed = new Map([[argument, structuredClone(example.once)]]);
-    const args = Object.assign(
-      {},
-      ...schemasOf(update).map((each) => sampleOf(each, variant, fixed)),
-    ) as Arguments;
-    return fieldsWrittenBy(update, args, table, variant).some((fields) =>
-      holds(fields?.[column], example),
+    return writesOnSamples(update, variant, fixed).some(
+      (write) =>
+        write.table === table && write.fields.some((fields) => holds(fields?.[column], example)),
     );
   };
   return Array.from({ length: VARIANTS }).some((_, variant) =>
@@ -172,44 +152,4 @@ function holds(value: unknown, example: Example): boolean {
     return Object.values(value).some((part) => holds(part, example));
   const areTexts = typeof value === 'string' && typeof once === 'string';
   return areTexts && !String(given).includes(once) && value.includes(once);
-}
-
-const CONTEXT: ApplyContext & WriteTime = {
-  writeTimeMs: 0,
-  user: 'user',
-  stamp: '',
-  id: 'session:1',
-  timeMs: 0,
-  random: () => 0,
-};
-
-/** Ends a loop such as `while (db.run(…) > 0)`. */
-const STATEMENTS_MAX = 1000;
-
-/** Returns the keys, rows and changes that `apply` passes for a table. SQL finds a row in every second variant. */
-function fieldsWrittenBy(
-  update: Update,
-  args: Arguments,
-  table: string,
-  variant: number,
-): (Arguments | undefined)[] {
-  const written: Arguments[] = [];
-  const write = (name: string, ...fields: Arguments[]): void => {
-    if (name === table) written.push(...fields);
-  };
-  let statements = 0;
-  const rows = (): never[] => {
-    if (++statements > STATEMENTS_MAX) throw new Error('too many statements');
-    return variant % 2 === 0 ? [{} as never] : [];
-  };
-  const db = {
-    ...{ all: rows, get: () => rows()[0], run: () => rows().length },
-    ...{ put: write, ensure: write, patch: write, add: write, remove: write, removeAll: write },
-  };
-  try {
-    atFixedTime(() => update.apply(db, args, CONTEXT));
-  } catch {
-    // The samples may not suit `apply`. Its writes so far still count.
-  }
-  return written;
 }
