@@ -1,6 +1,6 @@
 /**
  * Adds marks to a service: operations that take as long as their arguments say, and a next version. That version
- * counts forced marks in tens, so a missing or repeated migration shows. The causal marks are a merged table.
+ * counts forced marks in tens too, so a missing or repeated migration shows. The causal marks are a merged table.
  */
 
 import { z } from 'zod';
@@ -47,13 +47,13 @@ function work(_: Database, { ms, at }: Mark): undefined {
   spend((machine) => ((at ?? machine) === machine ? (ms ?? Number.POSITIVE_INFINITY) : 0));
 }
 
-/** The log converts the forced marks under any build (rule N7). So their unit follows from the column that the same migration adds. */
+/** The log converts the forced marks under any build (rule N7). So they count in tens once the migration has added that column. */
 function marksIn(db: Database, prefix: string): MarksAnswer['marks'] {
-  const forcedUnit = 'note' in (db.get('SELECT * FROM forced_marks LIMIT 1') ?? {}) ? 10 : 1;
+  const hasTens = 'tens' in (db.get('SELECT * FROM forced_marks LIMIT 1') ?? {});
   const rows = db.all<{ key: string; n: number; unit: number }>(
-    `SELECT * FROM (SELECT key, n, 1 AS unit FROM causal_marks UNION ALL SELECT key, n, ? FROM forced_marks)
+    `SELECT * FROM (SELECT key, n, 1 AS unit FROM causal_marks UNION ALL SELECT key, ${hasTens ? 'tens' : 'n'}, ? FROM forced_marks)
      WHERE key GLOB ? ORDER BY key`,
-    [forcedUnit, `${prefix}*`],
+    [hasTens ? 10 : 1, `${prefix}*`],
   );
   return Object.fromEntries(rows.map(({ key, n, unit }) => [key, n / unit]));
 }
@@ -72,10 +72,9 @@ export const withMarks = (plain: Service, changed = plain): MarkedService => ({
 function versionOf(plain: Service, isNext: boolean): Service {
   const base = inputOfService(plain);
   const version = base.version + Number(isNext);
-  const column = 'note TEXT';
-  const migration = `ALTER TABLE forced_marks ADD COLUMN ${column};UPDATE forced_marks SET n = 10 * n`;
+  const column = 'tens INTEGER';
+  const migration = `ALTER TABLE forced_marks ADD COLUMN ${column};UPDATE forced_marks SET tens = 10 * n`;
   const visible = ORDERINGS.map((each) => `SELECT * FROM ${each}_marks ORDER BY key`);
-  const forcedUnit = isNext ? 10 : 1;
   const count = (db: Database, ordering: Ordering, key: string): null => {
     if (ordering === 'causal') {
       const merged = db as MergedMarks;
@@ -84,8 +83,10 @@ function versionOf(plain: Service, isNext: boolean): Service {
       return null;
     }
     db.run(
-      'INSERT INTO forced_marks (key, n) VALUES (?, ?) ON CONFLICT DO UPDATE SET n = n + excluded.n',
-      [key, forcedUnit],
+      isNext
+        ? 'INSERT INTO forced_marks VALUES (?, 1, 10) ON CONFLICT DO UPDATE SET n = n + 1, tens = tens + 10'
+        : 'INSERT INTO forced_marks (key, n) VALUES (?, 1) ON CONFLICT DO UPDATE SET n = n + 1',
+      [key],
     );
     return null;
   };
@@ -125,9 +126,9 @@ function versionOf(plain: Service, isNext: boolean): Service {
         // Odd counts follow an interval, and even counts a range.
         run: (db, { times }) =>
           db.all(
-            `SELECT key, forced.n / ? AS forced FROM causal_marks AS causal LEFT JOIN forced_marks AS forced USING (key)
-             WHERE ${times % 2 === 0 ? 'causal.n = ?2' : 'causal.n BETWEEN ?2 AND ?2'} ORDER BY key`,
-            [forcedUnit, times],
+            `SELECT key, forced.n AS forced FROM causal_marks AS causal LEFT JOIN forced_marks AS forced USING (key)
+             WHERE ${times % 2 === 0 ? 'causal.n = ?1' : 'causal.n BETWEEN ?1 AND ?1'} ORDER BY key`,
+            [times],
           ),
       },
       marks: {
