@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { RoundedIntegers } from '../../src/engine/sql/rounded-integers.js';
+import { RoundedIntegers } from '../../src/engine/contract/rounded-integers.js';
 import { openSqlDatabase } from '../../src/engine/sqlite/sql-database.js';
 
 describe('an integer beyond 2^53', () => {

@@ -21,7 +21,7 @@ import { runAs } from '../environment/service-calls.js';
 import { shielded } from '../environment/signals.js';
 import type { Supervisor } from '../limits/supervisor.js';
 import { type ScopeHost, ScopeServer } from '../scopes/scope-server.js';
-import { RoundedIntegers } from '../sql/rounded-integers.js';
+import { RoundedIntegers } from '../contract/rounded-integers.js';
 import { type AroundRun, SharedRuns } from './shared-runs.js';
 import { madeBodyOf, type UpdateBodies } from './update-bodies.js';
 import { contextOf } from '../calls/call-runner.js';

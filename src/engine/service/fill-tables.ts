@@ -6,7 +6,7 @@ import { FatalError, HearsayError } from '../../base/errors.js';
 import { withCurrentAdvice } from '../../compat/stored-errors.js';
 import type { StateDatabase } from '../../platform/ports/database.js';
 import type { Source } from '../../platform/ports/source.js';
-import { RoundedIntegers } from '../sql/rounded-integers.js';
+import { RoundedIntegers } from '../contract/rounded-integers.js';
 import { quotedTextInSchema } from '../sql/mistakes.js';
 import type { Service } from './define.js';
 import { faultWords } from '../../base/text/failure-text.js';

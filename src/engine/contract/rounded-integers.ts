@@ -4,7 +4,7 @@
  */
 
 import type { StateDatabase } from '../../platform/ports/database.js';
-import type { Json } from '../contract/contract.js';
+import type { Json } from './contract.js';
 
 type Observed = Pick<StateDatabase, 'onRounded' | 'onParameters'>;
 
