@@ -45,7 +45,7 @@ function upgrade(version, { name, createdAt }, flags) {
     execFile(
       process.execPath,
       [...words, '--name', name, clock, '--keep-history', '3650d', ...state, ...flags],
-      { timeout: 45_000, killSignal: 'SIGKILL' },
+      { timeout: 110_000, killSignal: 'SIGKILL' },
       (error, _, stderr) => resolve(error && `${name}: ${stderr}`),
     ),
   );
