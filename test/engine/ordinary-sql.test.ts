@@ -129,7 +129,11 @@ for (const isOnPages of [false, true]) {
       expect(read((db) => rowsAsArrays(db, sql, [7]))).to.deep.equal([['diary', 7]]);
       expect(warnings).to.deep.equal([]);
       expect(() => read((db) => db.get(sql, [7]))).to.throw('two columns are named id');
-      expect(() => read((db) => db.all('SELECT * FROM posts a, posts b'))).to.throw('two columns');
+      const joined = (on: string) => () =>
+        read((db) => db.all(`SELECT * FROM posts a LEFT JOIN posts b ON a.id ${on} b.id`));
+      expect(joined('<')).to.throw('two columns');
+      expect(joined('=')()).to.deep.equal([{ id: 'diary', audience: 'private' }]);
+      expect(read((db) => db.all("SELECT x'01' AS a, x'01' AS a").length)).to.equal(1);
       expect(write((db) => db.get(sql, [7]))).to.deep.equal({ kind: 'value', value: { id: 7 } });
     });
 

@@ -93,8 +93,8 @@ export function misnumberedParameterIn(sql: string): string[] {
 export function repeatedColumnsIn(db: StatementDatabase, sql: string): string[] {
   const columns = db.columnsOf?.(sql) ?? [];
   const repeated = new Set(columns.filter((name, at) => columns.indexOf(name) < at));
-  return [...repeated].map(
-    (name) =>
-      `two columns are named ${name}, and a row keeps only the last: list the columns, and rename one with AS`,
-  );
+  return [...repeated].map(repeatedColumn);
 }
+
+export const repeatedColumn = (name: string): string =>
+  `two columns are named ${name}, and a row keeps only the last: list the columns, and rename one with AS`;
