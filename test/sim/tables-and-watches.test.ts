@@ -137,7 +137,7 @@ describe('a simulated cluster', function () {
   });
 
   it('leaves no orphan in a forced table, and reports each other orphan', () =>
-    expectRun(1, FOLDERS, 'orphans'));
+    expectRun(5, FOLDERS, 'orphans'));
 
   it('keeps callers with different claims apart, in queries, watches and updates', () =>
     expectRun(
