@@ -116,9 +116,9 @@ async function convert(
   return corrections;
 }
 
-/** The journal has a copy of the identity. */
+/** The journal has a copy of the identity, and a successor takes a missing directory's place. */
 const holdsReplica = (data: string, name: string): boolean =>
-  existsSync(join(data, name, 'journal'));
+  [name, `${name}.next`].some((each) => existsSync(join(data, each, 'journal')));
 
 async function convertSource(data: string, surroundings: Surroundings): Promise<Corrections> {
   const corrections = await convertInitialState(data, surroundings);

@@ -6,7 +6,12 @@ import { readMetadata, writeMetadata } from '../../server/replica/metadata.js';
 import { newNote, readNote, writeNote } from '../../server/replica/rejoin/rejoin-note.js';
 import { OldReplica, type OldReplicaInit } from './old-replica.js';
 import { declaredEditionOf } from './old-service.js';
-import { convertSnapshot, inStoppedReplica, type StoppedReplica } from './stopped-replica.js';
+import {
+  convertSnapshot,
+  inStoppedReplica,
+  putAwaySuccessor,
+  type StoppedReplica,
+} from './stopped-replica.js';
 
 export interface Conversion extends OldReplicaInit {
   readonly without: readonly string[];
@@ -33,6 +38,7 @@ export async function convertReplica(conversion: Conversion): Promise<string[] |
   const isAlone = conversion.isAlone || replayed?.isAlone === true;
   const replica = new OldReplica({ ...conversion, isAlone }, without);
   if (replayed === null) await replica.replay();
+  await putAwaySuccessor(conversion);
   const corrections = await inStoppedReplica(conversion, async (stopped) => {
     const { journal } = stopped;
     const boot = await bootIn(stopped);

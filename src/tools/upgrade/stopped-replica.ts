@@ -66,6 +66,13 @@ export async function inStoppedReplica<Result>(
   }
 }
 
+/** Archives the directory of an unfinished rejoin. The present identity has all its updates, and begins again (rule D12). */
+export async function putAwaySuccessor({ old, data, name }: ReplicaPlace): Promise<void> {
+  const path = join(data, name);
+  const successor = new ReplicaDirectory({ path, service: old.service.name, name }).successor();
+  if (existsSync(successor.where)) await successor.putAway();
+}
+
 /**
  * Marks the newest snapshot, and drops all others, so that no start replays a call that has run. Returns the statements that
  * correct the rows. A repeat is harmless.
