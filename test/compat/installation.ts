@@ -15,9 +15,13 @@ export interface ServiceChoice {
   readonly name: string;
   readonly version?: number;
   readonly options?: object;
-  /** The service has the changes that follow `hearsay upgrade`. */
-  readonly isUpgraded?: boolean;
 }
+
+/** The services that releases up to 0.8.0 have run under other rules. */
+export const OLD_EDITIONS: Readonly<Record<string, 1 | 2>> = {
+  ...{ shelf: 1, tasks: 1 },
+  ...{ till: 2, desk: 2, wiki: 2, raffle: 2, handbook: 2 },
+};
 
 export interface Server {
   readonly process: HearsayProcess;
@@ -53,7 +57,11 @@ export class Installation {
     return load(name);
   }
 
-  serviceFile({ name, version = 1, options = {}, isUpgraded }: ServiceChoice): string {
+  /** By default, a service with an old edition has the changes that follow `hearsay upgrade`. */
+  serviceFile(
+    { name, version = 1, options = {} }: ServiceChoice,
+    isUpgraded = name in OLD_EDITIONS,
+  ): string {
     const source = isUpgraded ? this.#upgradedSource(name) : `${name}.mjs`;
     const file = `service-${this.#serviceCount++}.mjs`;
     this.#project.write(

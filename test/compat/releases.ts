@@ -9,6 +9,9 @@ export const RELEASED = [
   ...['0.2.0', '0.3.0', '0.4.0', '0.5.0', '0.6.0', '0.7.0', '0.8.0'],
 ];
 
+export const hadEditions = (release: string): boolean =>
+  RELEASED.slice(0, RELEASED.indexOf('0.8.0') + 1).includes(release);
+
 /** The newest protocol of the latest release. */
 export const RELEASED_PROTOCOL = 12;
 

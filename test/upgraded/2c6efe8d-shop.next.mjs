@@ -7,6 +7,12 @@ const SKIP = { ifMissing: 'skip' };
 const [id, note] = [z.string().max(200), z.string().max(200)];
 const MIGRATIONS = { 2: '', 3: '', 4: 'ALTER TABLE tickets RENAME COLUMN note TO earlier', 5: '' };
 
+/** A key may not use `stamp`. This gives the key that a page has shown for it. */
+function keyOf({ id: updateId, timeMs }) {
+  const [session, n] = updateId.split(':');
+  return timeMs.toString(36).padStart(9, '0') + Number(n).toString(36).padStart(7, '0') + session;
+}
+
 export function shop(version) {
   const query = (run) => ({ about: 'A query', args: z.object({}), run });
   const update = (args, apply, rest) => ({
@@ -67,7 +73,7 @@ export function shop(version) {
       draw: update({ note }, (db, args, { random }) =>
         put(db, { ...args, id: `${random()}`, luck: Math.random() }),
       ),
-      stamp: update({ note }, (db, args, { stamp }) => put(db, { ...args, id: stamp })),
+      stamp: update({ note }, (db, args, context) => put(db, { ...args, id: keyOf(context) })),
       clock: update({ note }, (db, args, { timeMs }) => put(db, { ...args, id: `${timeMs}` })),
       annotate: update({ id, note }, (db, { note, ...key }) =>
         db.patch('tickets', key, { note }, SKIP),

@@ -1,5 +1,6 @@
 /** Lists the fields that programs parse in the output of commands and in HTTP answers. A real server gives them. */
 
+import { writeFileSync } from 'node:fs';
 import { reservePorts } from '../../../lab/processes/ports.js';
 import { until } from '../../tools/cli/hearsay-process.js';
 import { Installation } from '../installation.js';
@@ -51,10 +52,26 @@ async function httpLines(url: string): Promise<string[]> {
   return lines;
 }
 
+/** `spoil` passes its check, and then fails. */
+const SERVICE = `import { defineService } from 'hearsay';
+import { z } from 'zod';
+const call = { anonymous: true, args: z.object({ id: z.string() }) };
+let runs = 0;
+export default defineService({
+  name: 'till',
+  tables: { items: { key: { id: z.string() }, counters: ['sold'] } },
+  queries: { sold: { ...call, run: (db, { id }) => db.get('SELECT sold FROM items WHERE id = ?', [id])?.sold ?? 0 } },
+  updates: {
+    sell: { ...call, ordering: 'causal', apply(db, key) { db.ensure('items', key); db.add('items', key, { sold: 1 }); } },
+    spoil: { ...call, ordering: 'causal', logs: 'call', apply() { if (runs++ > 0) throw new Error('spoilt'); } },
+  },
+});`;
+
 export async function outputLines(): Promise<string[]> {
   const installation = new Installation();
   try {
-    const service = installation.serviceFile({ name: 'till' });
+    const service = installation.path('service.mjs');
+    writeFileSync(service, SERVICE);
     const flags = ['--init', '--service', service, '--data', installation.path('data')];
     const { url } = await installation.serve('rm-1', await reservePorts(2), flags);
     // A server is ready before its first election, and `view` is null until then.

@@ -7,7 +7,7 @@ import type { AddressInfo } from 'node:net';
 import { build, type Plugin } from 'esbuild';
 import { ROOT } from '../../docs/pages.js';
 import { closePages, sharedBrowser } from '../../tools/page/browser.js';
-import type { ServiceChoice } from '../installation.js';
+import { OLD_EDITIONS, type ServiceChoice } from '../installation.js';
 import type { IndexedDbDump } from './fixture.js';
 import type { Filled, Filling, Visit } from './visit-store.js';
 
@@ -93,7 +93,7 @@ async function evaluate<Result>(service: ServiceChoice | null, call: string): Pr
   const { outputFiles } = await build({
     stdin: { contents: codeFor(service) + PAGE, resolveDir: ROOT },
     bundle: true,
-    plugins: service?.isUpgraded ? [UPGRADED] : [],
+    plugins: service !== null && service.name in OLD_EDITIONS ? [UPGRADED] : [],
     write: false,
   });
   const browser = await sharedBrowser();

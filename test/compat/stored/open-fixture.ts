@@ -18,7 +18,8 @@ import { services } from '../../../src/services/registry.js';
 import { until } from '../../tools/cli/hearsay-process.js';
 import { agreedIdentity, feedOf, PATIENT } from '../answers.js';
 import { expectKept } from '../expect-kept.js';
-import type { Installation, ServiceChoice } from '../installation.js';
+import { type Installation, OLD_EDITIONS, type ServiceChoice } from '../installation.js';
+import { hadEditions } from '../releases.js';
 import { visitInBrowser } from './browser-store.js';
 import { clusterOf } from './cluster.js';
 import { heritageIn, startsIn } from './directory.js';
@@ -34,12 +35,6 @@ export interface Site {
   readonly installation: Installation;
   readonly postgres?: LonePostgres | null;
 }
-
-/** The services whose data need `hearsay upgrade`. */
-const OLD_EDITIONS: Readonly<Record<string, 1 | 2>> = {
-  ...{ shelf: 1, tasks: 1 },
-  ...{ till: 2, desk: 2, wiki: 2, raffle: 2, handbook: 2 },
-};
 
 export const fixturesIn = (folder: string): [name: string, fixture: Fixture][] =>
   readdirSync(folder)
@@ -181,15 +176,13 @@ const damageIn = (data: string): string[] =>
     .map((file) => basename(file))
     .filter((name) => name.includes('damaged'));
 
-export async function openFixture(site: Site, recorded: Fixture): Promise<void> {
+export async function openFixture(site: Site, fixture: Fixture): Promise<void> {
   const { folder, installation, postgres } = site;
-  const edition = OLD_EDITIONS[recorded.service.name];
-  const fixture = {
-    ...recorded,
-    service: { ...recorded.service, isUpgraded: edition !== undefined },
-  };
+  const edition = hadEditions(basename(folder)) ? OLD_EDITIONS[fixture.service.name] : undefined;
   const builtIn = services.get(fixture.service.name);
-  const code = builtIn?.name ?? installation.serviceFile(recorded.service);
+  const code =
+    builtIn?.name ??
+    installation.serviceFile(fixture.service, edition === undefined ? undefined : false);
   const service = builtIn ?? (await installation.loadService(fixture.service));
   const source = unpack(site, fixture.file);
   const data = fixture.isRestored ? mkdtempSync(installation.path('restored-')) : source;

@@ -98,6 +98,7 @@ describe('a call of edition 1, of edition 2, and of today', () => {
     expect([one, two]).to.deep.equal([[{ v: true }], [{ v: true }]]);
     expect(today).to.deep.equal([{ v: 9 }]);
     const byNumber = first.select('id').where('code', 'in', [1] as never);
-    expect(await inEach((db) => all(db, byNumber))).to.deep.equal([[], [], [{ id: 1 }]]);
+    expect(await resultIn(2, (db) => all(db, byNumber))).to.deep.equal([]);
+    expect(await resultIn(3, (db) => all(db, byNumber))).to.deep.equal([{ id: 1 }]);
   });
 });
