@@ -114,9 +114,10 @@ describe('a wrong value', () => {
       'UPDATE Cards SET "amount" = amount * 100',
       `${added}, (amount) = (0)`,
       `${added}; ALTER TABLE cards DROP amount; ALTER TABLE cards RENAME cents TO amount`,
-      `${copied}; DROP TABLE cards; ALTER TABLE next RENAME TO cards`,
     ])
-      expect(changed(sql), sql).to.deep.equal(['cards']);
+      expect(changed(sql), sql).to.deep.equal(['cards.amount']);
+    const rebuilt = `${copied}; DROP TABLE cards; ALTER TABLE next RENAME TO cards`;
+    expect(changed(rebuilt)).to.deep.equal(['cards']);
     for (const sql of [
       added,
       copied,

@@ -9,7 +9,7 @@ import { targetOf } from './targets.js';
 export const statementsOf = (all: readonly MigrationStatement[], version: number): string[] =>
   all.flatMap(([of, , sql]) => (of === version ? [sql] : []));
 
-/** Returns names in lower case. `db` has the tables before the statements. To fill a new table or column changes nothing. */
+/** Returns `table`, or `table.column` if only that column changes, in lower case. `db` has the tables before the statements. To fill a new table or column changes nothing. */
 export function changedTables(db: Database, statements: readonly string[]): string[] {
   const before = new Map(
     [...catalogOf(db).values()].map(({ name, columns }) => [
@@ -28,7 +28,8 @@ export function changedTables(db: Database, statements: readonly string[]): stri
       if (to === 'to') assigned = assigned?.map((each) => (each === from ? String(column) : each));
     }
     const columns = before.get(name);
-    return columns && assigned?.some((each) => columns.includes(each)) !== false ? [name] : [];
+    if (columns === undefined) return [];
+    return assigned?.flatMap((each) => (columns.includes(each) ? `${name}.${each}` : [])) ?? name;
   });
 }
 

@@ -12,6 +12,8 @@ import {
   tablesIn,
   tablesMadeBy,
 } from '../../sql/schema.js';
+import { createdTablesOf } from '../../sql/created-tables.js';
+import { nameOf } from '../../sql/syntax.js';
 import { catalogOf } from '../../sql/statement-effects.js';
 import { blocksMigration } from './blocking-index.js';
 import { changedTables } from './changed-tables.js';
@@ -140,22 +142,31 @@ export class LoggedMigrations {
     const progress = progressIn(db);
     const reasons = new Map<string, string>();
     if (progress === null) return reasons;
-    for (const [table, of] of Object.entries(progress.changed ?? {}))
-      if (of > version)
+    for (const [changed, of] of Object.entries(progress.changed ?? {})) {
+      const [table = '', column] = changed.split('.');
+      if (of > version && !this.#lacks(table, column))
         reasons.set(
           table,
           `migration ${of} has changed the rows of ${table}, which version ${version} of ${name} would misread; upgrade this replica, then retry`,
         );
+    }
     const pending = progress.version > version ? [] : this.#pending(db, progress);
-    for (const table of changedTables(
-      db,
-      pending.map(([, , sql]) => sql),
-    ))
+    const statements = pending.map(([, , sql]) => sql);
+    for (const [table = ''] of changedTables(db, statements).map((each) => each.split('.')))
       reasons.set(
         table,
         `version ${version} of ${name} would misread ${table} until its migration has changed the rows; upgrade a member, and keep the link up`,
       );
     return reasons;
+  }
+
+  /** Whether this build has the table without that column, and so never reads it. */
+  #lacks(table: string, column: string | undefined): boolean {
+    const own = createdTablesOf(this.#declared.schema ?? {}).find(
+      ({ name }) => name.toLowerCase() === table,
+    );
+    if (own === undefined || column === undefined) return false;
+    return own.columns.every(([first]) => first === undefined || nameOf(first) !== column);
   }
 
   /** Returns the versions whose migrations had another text when these data ran them. */

@@ -18,7 +18,7 @@ export interface ForcedProgress {
   readonly done: readonly string[];
   /** The last version whose migration has written rows. The writes of an earlier build might not suit those rows. */
   readonly converted?: number | undefined;
-  /** For each table in lower case, the last version that has changed values under the names of an earlier build. */
+  /** For each result of `changedTables`, the last version that has changed values under the names of an earlier build. */
   readonly changed?: Readonly<Record<string, number>>;
 }
 
