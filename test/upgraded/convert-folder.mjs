@@ -13,8 +13,9 @@ const FIRST_PORT = 24_701;
 const POSTGRES = 'postgres://hearsay@127.0.0.1:24432/postgres';
 const [data, source] = process.argv.slice(2);
 
-// Other sources have today's rules already.
-if (/edition(:| =) 3/.test(readFileSync(source, 'utf8'))) process.exit(0);
+// Other data of edition 3 need nothing. These were killed just after version 2 had adopted it.
+const hasAdopted = basename(data) === 'adopted';
+if (!hasAdopted && /edition(:| =) 3/.test(readFileSync(source, 'utf8'))) process.exit(0);
 
 const replicas = readdirSync(data)
   .filter((name) => /^rm-\d+$/.test(name))
@@ -52,7 +53,7 @@ function upgrade(version, { name, createdAt }, flags) {
 }
 
 /** Starts with the first version, until the data accept one. */
-async function upgradeAs(replica, flags, version = 1) {
+async function upgradeAs(replica, flags, version = hasAdopted ? 2 : 1) {
   const failure = await upgrade(version, replica, flags);
   const stored = Number(/these data are of version (\d+)/.exec(failure)?.[1]);
   return stored > version ? upgradeAs(replica, flags, stored) : failure;

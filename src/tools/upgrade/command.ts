@@ -78,11 +78,12 @@ export const upgradeCommand = command({
     const say = (line: string): void => void stderr.write(`${printable(line)}\n`);
     const data = resolve(flags.data ?? (await defaultData(old.service.name, say)));
     const { name } = flags;
-    const results = await (name === undefined
-      ? convertFolder(old, { ...flags, data }, surroundings)
-      : Promise.all([convert(old, { ...flags, data, name }, surroundings)]));
+    const results =
+      name === undefined
+        ? await convertFolder(old, { ...flags, data }, surroundings)
+        : [await convert(old, { ...flags, data, name }, surroundings)];
     const converted = results.filter((corrections) => corrections !== null);
-    if (converted.length > 0)
+    if (converted.length > 0 && !old.hasAdopted)
       for (const line of nextSteps(old, [...new Set(converted.flat())]))
         stdout.write(`${printable(line)}\n`);
     if (converted.length > 0 && flags.without.length > 0)
@@ -99,8 +100,10 @@ async function convert(
   surroundings: Surroundings,
 ): Promise<Corrections> {
   const { stdout, stderr, scheduler } = surroundings;
-  const { data, state, without, keepsIdentity, branch: isBranch } = flags;
-  const [name, isAlone] = [nameOf(flags.name), flags.alone || isBranch];
+  const { data, state, without, branch: isBranch } = flags;
+  // Such a replica runs its calls as the others do.
+  const keepsIdentity = flags.keepsIdentity || old.hasAdopted;
+  const [name, isAlone] = [nameOf(flags.name), flags.alone || isBranch || old.hasAdopted];
   if (!isBranch && !holdsReplica(data, name) && hasInitialState(data))
     return convertSource(data, surroundings);
   const listen = isAlone ? `${HOST}:0` : (flags.listen ?? '');

@@ -3,6 +3,7 @@
 import { HearsayError } from '../../base/errors.js';
 import { editionIn } from '../../engine/releases/unconverted-data.js';
 import { readMetadata, writeMetadata } from '../../server/replica/metadata.js';
+import { hasRunAlready } from '../../server/replica/peer-versions.js';
 import { newNote, readNote, writeNote } from '../../server/replica/rejoin/rejoin-note.js';
 import { OldReplica, type OldReplicaInit } from './old-replica.js';
 import { declaredEditionOf } from './old-service.js';
@@ -26,7 +27,7 @@ const bootIn = async ({ journal }: StoppedReplica): Promise<number> =>
 export async function convertReplica(conversion: Conversion): Promise<string[] | null> {
   const { isCurrent, replayed } = await inStoppedReplica(conversion, async (stopped) => {
     const edition = editionIn(stopped.database);
-    if (edition < 3) expectOwnService(conversion, edition);
+    if (edition < 3) await expectOwnService(conversion, edition, stopped);
     const note = await readMetadata(stopped.journal, 'upgrade');
     // A later start may have logged further updates.
     const isValid = note !== null && note.boot >= (await bootIn(stopped));
@@ -54,9 +55,14 @@ export async function convertReplica(conversion: Conversion): Promise<string[] |
   return corrections;
 }
 
-function expectOwnService({ old, name }: Conversion, stored: number): void {
+async function expectOwnService(
+  { old, name }: Conversion,
+  stored: number,
+  { journal }: StoppedReplica,
+): Promise<void> {
   const declared = declaredEditionOf(old.definition);
-  if (declared >= stored && declared < 3) return;
+  if (old.hasAdopted ? await hasRunAlready({ journal, service: old.service }) : declared >= stored)
+    return;
   throw new HearsayError(
     'INVALID',
     `the data of ${name} are of edition ${stored}, and are unchanged: give --service the file as it last ran on them, with its \`edition\``,

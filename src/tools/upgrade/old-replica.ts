@@ -73,7 +73,8 @@ export class OldReplica {
         const members = isAlone ? [] : (progress?.members ?? []);
         const awaited = awaitedAmong(members.filter(({ name }) => !this.#without.has(name)));
         // Alone, a replica cannot get what the rest of its log depends on.
-        if (awaited.length === 0 && (isAlone ? progress?.isIdle : progress?.isSettled)) return;
+        const hasReplayed = isAlone ? progress?.isIdle : progress?.isSettled;
+        if (progress && awaited.length === 0 && (stage === 'converted' || hasReplayed)) return;
         const line = describeWait(stage, awaited);
         if (line !== wait.line) wait = { line, dueMs: scheduler.monotonicMs() + PATIENCE_MS };
         if (scheduler.monotonicMs() > wait.dueMs) {

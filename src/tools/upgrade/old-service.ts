@@ -17,6 +17,8 @@ type Definition = ServiceInput<Schemas, Schemas>;
 export interface OldService extends Observations {
   readonly service: Service;
   readonly edition: OldEdition;
+  /** The source declares edition 3. A kill has kept an earlier release from saving a snapshot with it. */
+  readonly hasAdopted: boolean;
   /** As its file has it. */
   readonly definition: Definition;
 }
@@ -39,7 +41,12 @@ export async function loadOldService(
   const service = await withReplayer((definition) => {
     const edition = stored ?? (declaredEditionOf(definition) === 1 ? 1 : 2);
     const observations: Observations = { usingSql: new Set(), functions: new Set() };
-    defined.set(definition.name, { edition, definition, ...observations });
+    defined.set(definition.name, {
+      edition,
+      hasAdopted: definition.edition === 3,
+      definition,
+      ...observations,
+    });
     // A source that no longer declares edition 2 is written for today's rules.
     if (edition === 2 && declaredEditionOf(definition) !== 2)
       return { definition: { ...definition, opensOldData: true }, hooks: {} };
@@ -62,7 +69,8 @@ function replaying(
   edition: OldEdition,
   observations: Observations,
 ): Definition {
-  const { version, limits, forget } = definition;
+  const { version, limits } = definition;
+  const forget = definition.forget?.bind(definition);
 
   function asItRan<Result>(
     db: Database,

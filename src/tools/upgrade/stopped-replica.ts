@@ -84,7 +84,7 @@ export async function convertSnapshot(
   const { snapshot, place, lastGroup } = recovered;
   const { kept } = database;
   old.service.bringForward(database, true, true);
-  markConverted(database, old.service.version);
+  markConverted(database, old.service.version - (old.hasAdopted ? 1 : 0));
   if (kept === undefined) {
     const bytes = packSnapshot(snapshot, database.fileView(), place.transitions);
     await journal.saveSnapshot({ throughGroup: lastGroup, bytes });

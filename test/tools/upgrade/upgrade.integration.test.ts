@@ -85,7 +85,7 @@ describe('hearsay upgrade', function () {
 
   async function rowsAt(name: string, consistency: 'fresh' | 'causal' = 'fresh'): Promise<Rows> {
     await using client = await clientAt(name);
-    return (await client.query('all', {}, { consistency })).value as unknown as Rows;
+    return (await client.query('all', {}, { consistency })).value as Rows;
   }
 
   /** Waits until both replicas show these sales, each counted once. */
