@@ -77,7 +77,7 @@ export class SimulatedReaders implements Readers {
     const report = (event: ReaderEvent): void => void events.push(event);
     try {
       const database = await openView(view, isInMemory);
-      const isClosed = await readView({ service, database, scheduler, watchdog, report }, calls);
+      const isClosed = readView({ service, database, scheduler, watchdog, report }, calls);
       if (!isClosed) database.close();
     } catch (error) {
       report({ kind: 'lost', why: thrownText(error) });

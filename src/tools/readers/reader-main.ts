@@ -111,7 +111,7 @@ async function run(service: Service, { calls, length, isInMemory }: JobMessage):
   };
   const view = cachedView({ length, subarray }, cacheBytes);
   const database = warnings.observe(await openView(view, isInMemory));
-  await readView({ service, database, scheduler, watchdog, report }, calls);
+  readView({ service, database, scheduler, watchdog, report }, calls);
 }
 
 let loading: Promise<Service> | null = null;

@@ -28,7 +28,7 @@ describe('hearsay backup', () => {
     surroundings.client = fakeClient({
       query: async () => ({ timestamp: {}, guarantee: 'fresh' }),
       status: async () => ({ members: [{ name: 'rm-1', valueTS: {}, awaited }] }),
-      snapshotPart: async () => ({ hash, size: bytes.length, offset: 0, bytes }),
+      snapshotPart: async () => ({ hash, digest: hash, size: bytes.length, offset: 0, bytes }),
     } as unknown as BackupClient);
     await runLine(['backup', file, '--frontend', 'ws://127.0.0.1:7100'], surroundings);
     return surroundings.stderr.text;

@@ -42,7 +42,7 @@ async function backUp(
       ]);
       const bytes = encodeSnapshot({ ...EMPTY_SNAPSHOT, valueTimestamp }, NO_DATABASE);
       const hash = createHash('sha256').update(bytes).digest('hex');
-      return { hash, size: bytes.length, offset: 0, bytes };
+      return { hash, digest: hash, size: bytes.length, offset: 0, bytes };
     },
   };
   const { header, snapshot } = await takeBackup(
