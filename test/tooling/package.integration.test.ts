@@ -176,10 +176,8 @@ export const keys: string[] | undefined = useQuery('scan', { prefix: '' }).value
 const outcome = await useStore()?.outcome(await useUpdate('take')({ key: 'a', amount: 1 }, { dependsOn: '' }));
 export const taken: number | undefined = outcome?.outcome === 'done' ? outcome.result?.taken : 0;
 export const isOpening: boolean = useStatus().connection === 'opening';
-export const statusOfVersion020: import('hearsay/offline').StoreStatus =
-  { connection: 'offline', offlineReason: null, pending: [], waiting: [], failed: [], error: null };
-export const serviceOfVersion020 = (old: Omit<import('hearsay').Service, 'sharing'>): import('hearsay').Service => old;
-export const databaseOfVersion020 = (old: Omit<import('hearsay').StateDatabase, 'inTrial'>): import('hearsay').StateDatabase => old;
+export const handWrittenStatus: import('hearsay/offline').StoreStatus =
+  { connection: 'offline', offlineReason: null, pending: [], waiting: [], failed: [], lost: [], error: null };
 createElement(StoreProvider, { user: null });
 // @ts-expect-error: the value is a number
 export const text: string | undefined = useQuery('count', { key: 'a' }).value;

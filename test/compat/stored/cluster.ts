@@ -76,7 +76,9 @@ export async function clusterOf(
   });
   const frontendOptions = (name: string) => ({
     ...withDefaults(FRONTEND_FLAGS, { ...common(name), listen: frontend }),
-    ...{ service, settings: {} },
+    service,
+    // A front end runs the lookup of an unsigned result again, and refuses other values (rule A50).
+    settings: fixture.device?.storage === 'lost.tar.gz' ? { site: 'old' } : {},
     userClaims: fixture.userClaims && parseUserClaims(fixture.userClaims, 'userClaims'),
   });
   const url = `ws://${frontend}`;
