@@ -67,7 +67,7 @@ export function shop(version, { queries, ...more } = {}) {
         Object.fromEntries(
           ['items', 'order', 'cards'].map((table) => [
             table,
-            all(db, kysely.selectFrom(table).selectAll().orderBy('id', 'asc')),
+            all(db, kysely.selectFrom(table).selectAll().orderBy('id')),
           ]),
         ),
       ),
