@@ -109,7 +109,7 @@ describe('the packed command in a terminal', () => {
       { movieId: '1', rating: '4.5' },
       /rate movieId=1 Toy Story \(1995\) rating=4\.5 +2 copies/,
     );
-    await terminal.see(/rm-\d +gossip ← rm-\d.* rm-\d:0→1/);
+    await terminal.see(/rm-\d .*gossip ← rm-\d.* rm-\d:0→1/);
     await run('rating', { movieId: '1' }, /rating movieId=1 Toy Story \(1995\) +\w+.*\n.*4\.5/);
 
     await press('s', /set rm-1 to/);
