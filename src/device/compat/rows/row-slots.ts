@@ -1,6 +1,6 @@
 /**
  * Reads and deletes the rows that release 0.3.0 stores: each scope has one of 16 logs, its slot, and the log `slots` lists
- * their owners. A scope's log is deleted once a group has stored its rows anew (rule A42).
+ * their owners. The tab deletes a scope's log after it has stored those rows in today's format (rule A42).
  */
 
 import {
