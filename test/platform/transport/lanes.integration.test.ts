@@ -122,8 +122,10 @@ describe('Lanes', () => {
     one.close({ kind: 'normal', message: '' });
     await eventually(() => ends.length === 1, 'the first one ends');
     other.send(bytes('still here'));
+    // The WebSocket serves new lanes until the server's goodbye has reached the client.
+    const hasEnded = new Promise((resolve) => (other.onClose = resolve));
     other.close({ kind: 'normal', message: '' });
-    await eventually(() => ends.length === 2, 'the other one ends');
+    await hasEnded;
     await connect();
     expect([served.length, places().size, ends]).to.deep.equal([3, 2, [null, null]]);
   });
