@@ -8,7 +8,7 @@ import { z } from 'zod';
 import { MemoryStore } from '../lab/sim/hosts/memory-store.js';
 import type { Arguments } from '../src/engine/contract/contract.js';
 import { defineService } from '../src/engine/service/define.js';
-import { defineTable } from '../src/engine/merged/definition.js';
+import { defineTable } from '../src/engine/contract/table-definition.js';
 import { openPagedDatabase } from '../src/engine/sqlite/pages/paged-database.js';
 import { openSqlDatabase } from '../src/engine/sqlite/sql-database.js';
 import type { StateDatabase } from '../src/platform/ports/database.js';

@@ -18,9 +18,8 @@ const REPLICA_CORE = ['interface', 'state', 'step', 'questions', 'snapshots', 'l
   .join(' ');
 const CLIENT = 'base timestamp wire compat platform type:engine';
 const DATABASES = 'sql.js @sqlite.org #sqlite-wasm pg pgpass pg-connection-string';
-/** A folder of the engine gets the values of the listed lower folders, and the types of all. */
-const engine = (lower) =>
-  `${FORMATS} platform node zod type:engine ${lower.replace(/\w+/g, 'engine/$&')}`;
+/** A folder of the engine gets the listed lower folders. */
+const engine = (lower) => `${FORMATS} platform node zod ${lower.replace(/\w+/g, 'engine/$&')}`;
 
 /**
  * What each folder may import besides itself, from the lowest layer to the highest. The longest matching row applies.
@@ -51,22 +50,21 @@ const MAY_IMPORT = {
   'engine/contract': engine('environment'),
   'engine/limits': engine('environment'),
   'engine/csv': engine('contract'),
-  'engine/calls': engine('contract sql'),
-  'engine/sql': engine('environment'),
+  'engine/sql': engine('environment contract'),
   'engine/merged': engine('environment contract sql'),
   'engine/sqlite': `${engine('environment sql merged')} ${DATABASES}`,
   // Kysely is optional, so only `hearsay/kysely` may load it.
-  'engine/typed':
-    'base platform/ports type:engine engine/contract engine/sql engine/merged zod kysely',
-  'engine/scopes': engine('environment merged'),
-  'engine/guard': engine('environment sql merged'),
+  'engine/typed': 'base platform/ports engine/contract engine/sql engine/merged zod kysely',
+  'engine/guard': engine('environment contract sql merged'),
   'engine/spare': engine('merged'),
-  'engine/recorded': engine('contract calls sql merged guard spare'),
+  'engine/recorded': engine('contract sql merged guard spare'),
   'engine/releases': engine('environment contract sql merged guard spare recorded'),
-  'engine/service': engine(
-    'environment contract calls csv sql merged guard spare recorded releases',
+  'engine/service': engine('environment contract csv sql merged guard spare recorded releases'),
+  'engine/calls': engine('contract limits sql service'),
+  'engine/scopes': engine('environment merged service'),
+  'engine/execution': engine(
+    'environment contract limits merged guard spare recorded service calls scopes',
   ),
-  'engine/execution': engine('environment contract calls merged scopes guard spare recorded'),
   engine: engine(''),
   services: 'base platform/ports engine zod postcode',
 

@@ -18,5 +18,5 @@ export type { FileOptions } from './engine/merged/file.js';
 export type { FileUrlOptions, TransferOptions } from './files/api.js';
 export { fileUrl } from './files/file-url.js';
 export { describeFile, downloadFile, uploadFile } from './files/transfer.js';
-export { defineTable } from './engine/merged/definition.js';
+export { defineTable } from './engine/contract/table-definition.js';
 export { rowsAsArrays } from './engine/sql/rows-as-arrays.js';

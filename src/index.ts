@@ -64,8 +64,12 @@ export type { FileOptions } from './engine/merged/file.js';
 export type { FileUrlOptions, TransferOptions } from './files/api.js';
 export { fileUrl } from './files/file-url.js';
 export { describeFile, downloadFile, uploadFile } from './files/transfer.js';
-export { defineTable } from './engine/merged/definition.js';
-export type { EditOptions, MergedDatabase, TableDefinition } from './engine/merged/definition.js';
+export { defineTable } from './engine/contract/table-definition.js';
+export type {
+  EditOptions,
+  MergedDatabase,
+  TableDefinition,
+} from './engine/contract/table-definition.js';
 export type { OrderLine, Shortage } from './services/hungry/cart.js';
 export type { Delivery } from './services/hungry/cart.js';
 export { hungry } from './services/hungry/hungry.js';

@@ -8,7 +8,7 @@
 import type { Compilable, QueryCreator, Selectable, Simplify } from 'kysely';
 import { assert } from './base/assert.js';
 import type { NoTables, Schema } from './engine/contract/contract.js';
-import type { TableDefinitions } from './engine/merged/definition.js';
+import type { TableDefinitions } from './engine/contract/table-definition.js';
 import { declaredTables } from './engine/typed/declared-columns.js';
 import { declaredDefaults } from './engine/typed/declared-defaults.js';
 import { newKysely } from './engine/typed/dialect.js';

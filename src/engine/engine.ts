@@ -17,8 +17,8 @@ import { type UnjudgedUpdate, UpdateBodies } from './execution/update-bodies.js'
 import { UpdateRunner } from './execution/update-runner.js';
 import { type Supervision, Supervisor } from './limits/supervisor.js';
 import type { ScopeHost, ScopeServer } from './scopes/scope-server.js';
-import type { DroppedAfter } from './recorded/dropped-writes.js';
-import { type Tried, tryForced } from './recorded/try-forced.js';
+import type { DroppedAfter } from './execution/dropped-writes.js';
+import { type Tried, tryForced } from './execution/try-forced.js';
 import type { Stamp } from '../timestamp/stamp.js';
 
 export interface EngineInit<Db extends StateDatabase> {

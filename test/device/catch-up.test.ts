@@ -15,7 +15,10 @@ import { SharedRuns } from '../../src/device/prediction/shared-runs.js';
 import { recordWrites } from '../../src/device/prediction/prediction.js';
 import { defineService } from '../../src/engine/service/define.js';
 import { Engine } from '../../src/engine/engine.js';
-import type { MergedDatabase, TableDefinitions } from '../../src/engine/merged/definition.js';
+import type {
+  MergedDatabase,
+  TableDefinitions,
+} from '../../src/engine/contract/table-definition.js';
 import type { Scope } from '../../src/engine/merged/scope.js';
 import { openSqlDatabase } from '../../src/engine/sqlite/sql-database.js';
 import type { UpdateBody } from '../../src/log/record.js';

@@ -4,7 +4,7 @@ import { expect } from 'chai';
 import { z } from 'zod';
 import { refuse } from '../../src/base/refusal.js';
 import { applyContextOf } from '../../src/engine/contract/apply-context.js';
-import type { ApplyContext, WriteTime } from '../../src/engine/contract/contract.js';
+import type { ApplyContext } from '../../src/engine/contract/contract.js';
 import { defineService, type Service } from '../../src/engine/service/define.js';
 import { entryText } from '../../src/offline/log/format.js';
 import type { NewKey } from '../../src/offline/log/state.js';
@@ -14,7 +14,7 @@ const [about, ordering, text] = ['A test', 'causal', z.string()] as const;
 const key = { ws: text, id: text };
 let [serial, isClosed] = [0, false];
 
-const KEYS: Record<string, (context: ApplyContext & WriteTime) => unknown> = {
+const KEYS: Record<string, (context: ApplyContext) => unknown> = {
   id: ({ id }) => id,
   timeMs: ({ timeMs }) => timeMs,
   date: () => new Date().toISOString(),

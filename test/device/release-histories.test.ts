@@ -12,7 +12,10 @@ import type { ApplyContext } from '../../src/engine/contract/contract.js';
 import { type Random, SeededRandom } from '../../src/base/random.js';
 import { refuse } from '../../src/base/refusal.js';
 import { defineService, type Service } from '../../src/engine/service/define.js';
-import type { MergedDatabase, TableDefinitions } from '../../src/engine/merged/definition.js';
+import type {
+  MergedDatabase,
+  TableDefinitions,
+} from '../../src/engine/contract/table-definition.js';
 import type { QueryState } from '../../src/offline/api.js';
 import { RowScene, type RowTab } from './scene.js';
 

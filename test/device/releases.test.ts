@@ -3,7 +3,10 @@
 import { expect } from 'chai';
 import { z } from 'zod';
 import { defineService, type Service } from '../../src/engine/service/define.js';
-import type { MergedDatabase, TableDefinitions } from '../../src/engine/merged/definition.js';
+import type {
+  MergedDatabase,
+  TableDefinitions,
+} from '../../src/engine/contract/table-definition.js';
 import type { QueryState } from '../../src/offline/api.js';
 import type { Message } from '../../src/wire/messages.js';
 import { type RowTab, RowScene } from './scene.js';

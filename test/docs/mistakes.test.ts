@@ -138,17 +138,17 @@ describe('mistakes in docs/reference/errors.md', () => {
   it('names the right form of a schema that is a string', () => {
     const schema = 'CREATE TABLE notes (id TEXT PRIMARY KEY) WITHOUT ROWID';
     const tables = { items: { key: { id: z.string() } } };
-    expect(serviceWith({ schema, tables }).warnings.join()).to.include('write schema: { forced:');
+    expect(() => serviceWith({ schema, tables })).to.throw('write schema: { forced:');
     expect(() => serviceWith({ schema, tables: {} })).to.throw('write schema: { forced:');
   });
 
-  it('warns of operations that cannot run', () => {
-    const updates = { b: { ...OPERATION, apply: () => {} }, c: CAUSAL };
-    expect(serviceWith({ queries: { a: OPERATION }, updates }).warnings).to.deep.equal([
-      'the query a has no function `run`, so every call fails',
-      "the update b has no `ordering`, so it cannot run: add ordering: 'causal' or 'forced'",
-      'the update c has no function `apply`, so every call fails',
-    ]);
+  it('rejects operations that cannot run', () => {
+    const apply = () => {};
+    expect(() => serviceWith({ queries: { a: OPERATION } })).to.throw('a needs a function `run`');
+    expect(() => serviceWith({ updates: { b: { ...OPERATION, apply } } })).to.throw(
+      "the update b needs an `ordering`: add ordering: 'causal' or 'forced'",
+    );
+    expect(() => serviceWith({ updates: { c: CAUSAL } })).to.throw('c needs a function `apply`');
   });
 
   for (const [part, message] of [

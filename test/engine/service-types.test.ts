@@ -2,7 +2,7 @@
 
 import { expect } from 'chai';
 import { z } from 'zod';
-import type { TableDefinition } from '../../src/engine/merged/definition.js';
+import type { TableDefinition } from '../../src/engine/contract/table-definition.js';
 import { refuse } from '../../src/base/refusal.js';
 import {
   type Attempt,

@@ -4,7 +4,7 @@ import { expect } from 'chai';
 import { z } from 'zod';
 import { reservePort } from '../../lab/processes/ports.js';
 import { until } from '../../lab/processes/until.js';
-import type { TableDefinitions } from '../../src/engine/merged/definition.js';
+import type { TableDefinitions } from '../../src/engine/contract/table-definition.js';
 import {
   connect,
   defineService,

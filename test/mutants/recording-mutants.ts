@@ -6,9 +6,9 @@ import type * as unique from '../../src/engine/merged/unique.js';
 import type * as additions from '../../src/engine/recorded/additions.js';
 import type * as names from '../../src/engine/merged/name-history.js';
 import type * as neededRows from '../../src/engine/recorded/needed-rows.js';
-import type * as recordCall from '../../src/engine/recorded/record-call.js';
+import type * as recordCall from '../../src/engine/execution/record-call.js';
 import type * as trialState from '../../src/engine/recorded/trial-state.js';
-import type * as trial from '../../src/engine/recorded/try-forced.js';
+import type * as trial from '../../src/engine/execution/try-forced.js';
 import type * as hide from '../../src/engine/releases/rollback/hide.js';
 import type * as order from '../../src/replica/order/order.js';
 import type * as migrator from '../../src/server/replica/state/migrator.js';
@@ -31,7 +31,7 @@ export const RECORDING_MUTANTS: readonly Mutant[] = [
       wrap<typeof applyContext>(
         'src/engine/contract/apply-context.ts',
         { during: () => (_context, work) => work() },
-        'src/engine/recorded/record-call.ts',
+        'src/engine/execution/record-call.ts',
       ),
     ],
     test: {
@@ -91,7 +91,7 @@ export const RECORDING_MUTANTS: readonly Mutant[] = [
     rule: 'N6',
     about: 'the primary tries each update of a group without the earlier updates',
     wrappers: [
-      wrap<typeof trial>('src/engine/recorded/try-forced.ts', {
+      wrap<typeof trial>('src/engine/execution/try-forced.ts', {
         tryForced:
           (real) =>
           (init, bodies, ...rest) =>
@@ -132,7 +132,7 @@ export const RECORDING_MUTANTS: readonly Mutant[] = [
     rule: 'N8',
     about: "a device's update is recorded at its write time",
     wrappers: [
-      wrap<typeof recordCall>('src/engine/recorded/record-call.ts', {
+      wrap<typeof recordCall>('src/engine/execution/record-call.ts', {
         recordCall: (real) => (recording, call, args) =>
           real(recording, { ...call, calledAtMs: call.stamp.physicalMs }, args),
       }),

@@ -6,7 +6,7 @@
 import { z } from 'zod';
 import { refuse } from '../../../src/base/refusal.js';
 import { defineService } from '../../../src/engine/service/define.js';
-import type { MergedDatabase } from '../../../src/engine/merged/definition.js';
+import type { MergedDatabase } from '../../../src/engine/contract/table-definition.js';
 
 const EXPECTED = {
   /** The number of the till's latest update. */

@@ -9,7 +9,7 @@ import type { Database } from '../../../src/platform/ports/database.js';
 import { type Refusal, refuse } from '../../../src/base/refusal.js';
 import { defineUpdate, type Ordering } from '../../../src/engine/contract/contract.js';
 import { defineService, inputOfService, type Service } from '../../../src/engine/service/define.js';
-import type { MergedDatabase } from '../../../src/engine/merged/definition.js';
+import type { MergedDatabase } from '../../../src/engine/contract/table-definition.js';
 import type { WrittenKey } from '../../../src/wire/history/change.js';
 import { withTraps } from '../faults/failing-apply.js';
 import { spend } from '../hosts/simulated-watchdog.js';

@@ -1,7 +1,7 @@
 /** Adds a tree of folders to a service, with each kind of reference, and a changed default (rules N19, N20). */
 
 import { z } from 'zod';
-import type { MergedDatabase } from '../../../src/engine/merged/definition.js';
+import type { MergedDatabase } from '../../../src/engine/contract/table-definition.js';
 import { defineService, inputOfService, type Service } from '../../../src/engine/service/define.js';
 import type { Database } from '../../../src/platform/ports/database.js';
 import type { Change, WrittenKey } from '../../../src/wire/history/change.js';

@@ -2,7 +2,7 @@
 
 import { z } from 'zod';
 import { refuse } from '../../../src/base/refusal.js';
-import type { TableDefinitions } from '../../../src/engine/merged/definition.js';
+import type { TableDefinitions } from '../../../src/engine/contract/table-definition.js';
 import type { TableWriter } from '../../../src/engine/merged/table-writer.js';
 import type { Database } from '../../../src/platform/ports/database.js';
 import type { Build } from './edits.js';

@@ -1,7 +1,10 @@
 /** The till's forced update that reads, and its declared forced tables (rules N10, N11). */
 
 import { z } from 'zod';
-import type { MergedDatabase, TableDefinitions } from '../../../src/engine/merged/definition.js';
+import type {
+  MergedDatabase,
+  TableDefinitions,
+} from '../../../src/engine/contract/table-definition.js';
 import type { Database } from '../../../src/platform/ports/database.js';
 import type { Build } from './edits.js';
 import { furnish, seatingTablesOf, WRONG_SEATING } from './seating.js';

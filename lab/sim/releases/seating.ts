@@ -1,7 +1,7 @@
 /** Forced tables whose children one build removes by hand, and another by its references (rule N20). */
 
 import { z } from 'zod';
-import type { TableDefinitions } from '../../../src/engine/merged/definition.js';
+import type { TableDefinitions } from '../../../src/engine/contract/table-definition.js';
 import type { TableWriter } from '../../../src/engine/merged/table-writer.js';
 import type { Database } from '../../../src/platform/ports/database.js';
 import type { Build } from './edits.js';

@@ -5,7 +5,10 @@ import { digestOf } from '../../../src/base/digest.js';
 import { refuse } from '../../../src/base/refusal.js';
 import { defineService, type Service } from '../../../src/engine/service/define.js';
 import type { CausalUpdate } from '../../../src/engine/contract/contract.js';
-import type { MergedDatabase, TableDefinitions } from '../../../src/engine/merged/definition.js';
+import type {
+  MergedDatabase,
+  TableDefinitions,
+} from '../../../src/engine/contract/table-definition.js';
 import type { Database } from '../../../src/platform/ports/database.js';
 import { BACK_OFFICE_TABLES, backOfficeUpdatesOf, postingsIn } from './back-office.js';
 import { type Build, UNIQUE_SEATS } from './edits.js';

@@ -4,7 +4,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { assert } from '../../../src/base/assert.js';
 import type { ReplicaHost } from '../hosts/replica-host.js';
 import type { World } from '../world.js';
-import { isRecordedBy } from '../../../src/engine/recorded/record-call.js';
+import { isRecordedBy } from '../../../src/engine/execution/record-call.js';
 import { CENTS_PER_EURO, isStockUpdate, MOST_EUROS } from './back-office.js';
 import { type Call, isRefusalOfSeat, type Ledger, outcomeOf } from './ledger.js';
 import { anomaliesIn } from './reservations.js';

@@ -11,7 +11,7 @@ import {
   defineQuery,
 } from '../../../src/engine/contract/contract.js';
 import { defineService, inputOfService, type Service } from '../../../src/engine/service/define.js';
-import type { MergedDatabase } from '../../../src/engine/merged/definition.js';
+import type { MergedDatabase } from '../../../src/engine/contract/table-definition.js';
 import type { Database } from '../../../src/platform/ports/database.js';
 import type { WrittenKey } from '../../../src/wire/history/change.js';
 import { NO_BOARD, notePayment } from '../workloads/boards-service.js';

@@ -6,7 +6,7 @@
 import { z } from 'zod';
 import { refuse } from '../../../src/base/refusal.js';
 import { defineService, inputOfService, type Service } from '../../../src/engine/service/define.js';
-import type { MergedDatabase } from '../../../src/engine/merged/definition.js';
+import type { MergedDatabase } from '../../../src/engine/contract/table-definition.js';
 import type { Database } from '../../../src/platform/ports/database.js';
 import type { Change, WrittenKey } from '../../../src/wire/history/change.js';
 

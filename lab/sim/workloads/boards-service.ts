@@ -8,7 +8,7 @@ import type { Database } from '../../../src/platform/ports/database.js';
 import { refuse } from '../../../src/base/refusal.js';
 import type { Json } from '../../../src/engine/contract/contract.js';
 import { defineService, type Service } from '../../../src/engine/service/define.js';
-import type { MergedDatabase } from '../../../src/engine/merged/definition.js';
+import type { MergedDatabase } from '../../../src/engine/contract/table-definition.js';
 import { INITIAL_WRITES, SEEDED_BOARDS, type TableWrite } from '../../check/boards-model.js';
 
 const BOARD = z.object({ board: z.int() });

@@ -1,7 +1,7 @@
 /** Builds the context of `apply`, for replicas and for the predictions of devices. */
 
 import { atTime, fractionOf, timeOfStamp } from '../environment/update-time.js';
-import type { ApplyContext, UpdateContext, WriteTime } from './contract.js';
+import type { ApplyContext, UpdateContext } from './contract.js';
 
 export interface RunContext extends UpdateContext {
   /** The update has the mark by which its random numbers ignore its stamp (rule A24). */
@@ -18,10 +18,9 @@ export const seedOf = ({ id, stamp, isMarked, calledAtMs }: RunContext): string 
  * Derives the time and random numbers of `apply` from the update, so that all replicas agree. Later releases
  * replay old logs, so this derivation must never change.
  */
-export const applyContextOf = (context: RunContext): ApplyContext & WriteTime =>
-  new Context(context);
+export const applyContextOf = (context: RunContext): ApplyContext => new Context(context);
 
-class Context implements ApplyContext, WriteTime {
+class Context implements ApplyContext {
   readonly user: string;
   readonly stamp: string;
   readonly id: string;

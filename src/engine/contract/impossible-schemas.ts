@@ -1,4 +1,4 @@
-/** Finds the parts of a service's schemas that no call can satisfy. Earlier releases load such a service, so they are warnings. */
+/** Finds the parts of a service's schemas that no call can satisfy. They are warnings, because a call may omit such a part. */
 
 import type { z } from 'zod';
 import type { Schemas, ServiceInput } from './contract.js';

@@ -51,11 +51,12 @@ export class Permissions {
   /** Returns the validated claims. Throws HearsayError UNAUTHORIZED if they are invalid or the rule refuses. */
   admit(db: Database, attempt: Omit<Attempt, 'claims'>, given: Claims | undefined): Claims {
     const { name } = this.#init;
-    if (given === undefined) {
-      // An earlier release calls a service without claims. A rule must not mistake that for an empty token.
-      const cause = `${name} has claims or a rule, and this release of hearsay passes no claims`;
-      throw new HearsayError('VERSION', `${cause}; upgrade all replicas and front ends`);
-    }
+    // A rule must not mistake missing claims for an empty token.
+    if (given === undefined)
+      throw new HearsayError(
+        'VERSION',
+        `${name} has claims or a rule, and the front end passes no claims; start it with this build`,
+      );
     const claims = this.#parse(given);
     const { operation, kind, args, user } = attempt;
     const call = { operation, kind, args };

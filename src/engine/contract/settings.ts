@@ -1,7 +1,7 @@
 /** Validates the lookup settings that a front end is started with. */
 
 import { HearsayError } from '../../base/errors.js';
-import type { Service } from '../service/define.js';
+import type { Setting } from './contract.js';
 import { show } from '../../base/text/phrases.js';
 
 /**
@@ -9,7 +9,7 @@ import { show } from '../../base/text/phrases.js';
  * for an unknown setting or an invalid URL.
  */
 export function settingsOf(
-  { name: service, settings }: Pick<Service, 'name' | 'settings'>,
+  { name: service, settings }: { name: string; settings: Readonly<Record<string, Setting>> },
   given: Readonly<Record<string, string>>,
   wordFor: (setting: string) => string = (setting) => `the setting ${setting}`,
 ): Readonly<Record<string, string>> {

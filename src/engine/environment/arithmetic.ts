@@ -5,7 +5,6 @@
 
 import { arch, version } from 'node:process';
 import { crc32 } from 'node:zlib';
-import type { Service } from '../service/define.js';
 import { GLOBALS } from './globals.js';
 import { type MathUses, mathUsesIn } from './math-uses.js';
 import { globalAt } from './replace-global.js';
@@ -47,12 +46,16 @@ function suspectFunctions(one: string, other: string): readonly string[] {
 
 const machineOf = (arithmetic: string): string => arithmetic.split('/', 2).join(', Node.js ');
 
+interface ServiceFiles {
+  readonly sourceFiles?: () => readonly string[];
+}
+
 export class Arithmetic {
-  readonly #service: Pick<Service, 'sourceFiles'>;
+  readonly #service: ServiceFiles;
   #own: string | undefined;
   #uses: Promise<MathUses | null> | undefined;
 
-  constructor(service: Pick<Service, 'sourceFiles'>) {
+  constructor(service: ServiceFiles) {
     this.#service = service;
   }
 

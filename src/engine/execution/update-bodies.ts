@@ -20,7 +20,7 @@ import { isBuiltInUpdate } from './built-ins.js';
 import { KnownCalls } from '../calls/known-calls.js';
 import type { Service } from '../service/define.js';
 import { atPresent, atTime } from '../environment/update-time.js';
-import { OwnParse } from '../recorded/own-parse.js';
+import { OwnParse } from './own-parse.js';
 import { checkArguments, copyArguments } from '../../wire/arguments.js';
 import { bodyFrom, callDigest } from '../../wire/digest.js';
 import { RESOLUTIONS } from '../../wire/failed-updates.js';

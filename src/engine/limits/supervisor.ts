@@ -4,7 +4,7 @@ import { describeBytes } from '../../base/bytes.js';
 import { FatalError, HearsayError, thrownText } from '../../base/errors.js';
 import type { Recovery } from '../../platform/ports/database.js';
 import type { Excess, Watchdog } from '../../platform/ports/watchdog.js';
-import type { Service } from '../service/define.js';
+import type { ServiceLimits } from '../../base/service-limits.js';
 import { restoreRealTime } from '../environment/real-time.js';
 import type { SlowOperations } from './slow-operations.js';
 
@@ -24,12 +24,16 @@ export interface Supervision {
 
 const UNSUPERVISED: Supervision = { onReady: () => {}, onFailure: () => {} };
 
+interface LimitedService {
+  limitsOf(operation: string): ServiceLimits;
+}
+
 export class Supervisor {
   /** False while the database could not survive another interruption. */
   isReady = true;
   /** How often service code was stopped. */
   interruptions = 0;
-  readonly #service: Pick<Service, 'limitsOf'>;
+  readonly #service: LimitedService;
   readonly #recovery: Recovery | undefined;
   readonly #resetEngine: () => void;
   readonly #init: Supervision;
@@ -43,7 +47,7 @@ export class Supervisor {
   };
 
   constructor(
-    service: Pick<Service, 'limitsOf'>,
+    service: LimitedService,
     recovery: Recovery | undefined,
     resetEngine: () => void,
     init = UNSUPERVISED,

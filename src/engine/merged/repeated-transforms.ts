@@ -7,7 +7,7 @@ import { show } from '../../base/text/phrases.js';
 import { isSame } from '../../base/json/same-values.js';
 import type { Update } from '../contract/contract.js';
 import { type AnySchema, transformsIn } from '../contract/schema-parts.js';
-import type { TableDefinitions } from './definition.js';
+import type { TableDefinitions } from '../contract/table-definition.js';
 import { loggingOf, parse, schemasOf, writesOnSamples } from './sampled-writes.js';
 import { sampleOf, VARIANTS } from './samples.js';
 import type { Logging } from './table-writer.js';

@@ -1,7 +1,7 @@
 /** Runs an update's schemas and its `apply` on samples, without a database. */
 
 import { z } from 'zod';
-import type { ApplyContext, Arguments, Update, WriteTime } from '../contract/contract.js';
+import type { ApplyContext, Arguments, Update } from '../contract/contract.js';
 import type { AnySchema } from '../contract/schema-parts.js';
 import { atTime } from '../environment/update-time.js';
 import { sampleOf } from './samples.js';
@@ -23,7 +23,7 @@ export function parse(schema: AnySchema, value: unknown): unknown {
   }
 }
 
-const CONTEXT: ApplyContext & WriteTime = {
+const CONTEXT: ApplyContext = {
   writeTimeMs: 0,
   user: 'user',
   stamp: '',

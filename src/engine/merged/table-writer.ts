@@ -3,7 +3,7 @@
 import { assert, InvariantError } from '../../base/assert.js';
 import { alternatives, show } from '../../base/text/phrases.js';
 import type { Database, SqlValue } from '../../platform/ports/database.js';
-import type { EditOptions } from './definition.js';
+import type { EditOptions } from '../contract/table-definition.js';
 import { expectWholeReferences } from './references/parents.js';
 import { removalsOf } from './references/removals.js';
 import type { Fields, MergedTable, RowKey } from './table.js';

@@ -103,11 +103,3 @@ export function appliedArguments(
     !isAsGiven(each) && isSame(valueAt(reparsed, each.path), valueAt(again, each.path));
   return withParsed(args, omitted.filter(isConvertedAlike));
 }
-
-/** Names a value that `own` has in place of the other parse's. A default that only one build has does not count. */
-export const disputedIn = (parses: Parses<Arguments>): string | undefined =>
-  differencesIn(parses)
-    .find(
-      ({ sent, parsed, own }) => own !== undefined && (sent !== undefined || parsed !== undefined),
-    )
-    ?.path.join('.');

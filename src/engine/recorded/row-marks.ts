@@ -9,8 +9,7 @@ import type { MergedWrite } from '../merged/write.js';
 export const isPredicted = (update: Update): boolean =>
   update.ordering === 'forced' && update.predict === true;
 
-/** A service of an earlier release may use a field of this name for its own purpose. */
-export const declaresCreates = (update: Update): boolean => typeof update.creates === 'function';
+export const declaresCreates = (update: Update): boolean => update.creates !== undefined;
 
 export class RowMarks {
   readonly #history: NameHistory;

@@ -2,7 +2,7 @@
 
 import { z } from 'zod';
 import type { Schema } from '../contract/contract.js';
-import type { TableDefinition, TableDefinitions } from '../merged/definition.js';
+import type { TableDefinition, TableDefinitions } from '../contract/table-definition.js';
 import { JSON_TEXT } from '../merged/column-kinds.js';
 import type { TableDescription } from '../merged/description.js';
 import { mergedTablesOf } from '../merged/tables.js';

@@ -275,7 +275,7 @@ class PathValues {
     return mayBeText ? raw`(${compared} or ${asText})` : compared;
   }
 
-  /** A released program may compare with JSON text, such as `'"York"'`, and keeps its results. */
+  /** A comparison with JSON text, such as `'"York"'`, has the meaning that `->` has in SQL. */
   #useIn(path: OperationNode, operator: string, other: OperationNode): Use {
     const constants = constantsIn(other);
     if (!this.#hasPath(path)) {

@@ -2,7 +2,7 @@
 
 import { join } from 'node:path';
 import { pino } from 'pino';
-import { withLoggedLeftovers } from '../../engine/environment/leftover-log.js';
+import { withLoggedLeftovers } from '../../engine/execution/leftover-log.js';
 import { checkingAuthorities } from '../../platform/access/credential-check.js';
 import { placeToListen } from '../../platform/access/key-files.js';
 import { openTls } from '../../platform/access/tls-files.js';

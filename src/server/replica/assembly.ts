@@ -29,7 +29,7 @@ import { StatusRequests } from './status-requests.js';
 import { Rejections } from './rejections.js';
 import type { Rollout } from './rollout.js';
 import { withFailures } from '../../engine/execution/failed-updates.js';
-import type { DroppedAfter } from '../../engine/recorded/dropped-writes.js';
+import type { DroppedAfter } from '../../engine/execution/dropped-writes.js';
 import type { SlowOperations } from '../../engine/limits/slow-operations.js';
 import type { Builds } from './state/builds.js';
 import type { MathWarnings } from './state/math-warnings.js';

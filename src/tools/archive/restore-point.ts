@@ -11,7 +11,7 @@ import { numberOf } from '../../log/record.js';
 import { packSnapshot } from '../../server/replica/disk/snapshot.js';
 import { Replay } from '../../server/replica/state/replay.js';
 import type { Service } from '../../engine/service/define.js';
-import { isRecordedBy } from '../../engine/recorded/record-call.js';
+import { isRecordedBy } from '../../engine/execution/record-call.js';
 import { TimestampBuilder } from '../../timestamp/vector-timestamp.js';
 import { services } from '../../services/registry.js';
 import { isFolder } from './archive-folder.js';

@@ -5,7 +5,7 @@ import { thrownText } from '../../base/errors.js';
 import { faultWords } from '../../base/text/failure-text.js';
 import type { Service } from '../../engine/service/define.js';
 import { type OnDropped, warnerOfDropped } from '../../engine/environment/dropped-refusals.js';
-import { containLeftovers, titleOf } from '../../engine/environment/leftovers.js';
+import { containLeftovers, titleOf } from '../../engine/execution/leftovers.js';
 import { guardProcess } from '../../engine/environment/process-guard.js';
 import {
   intercepted,

@@ -6,7 +6,7 @@ import type { Shape } from '../../engine/contract/argument-shapes.js';
 import type { Arguments } from '../../engine/contract/contract.js';
 import type { Service } from '../../engine/service/define.js';
 import type { OnDropped } from '../../engine/environment/dropped-refusals.js';
-import { containLeftovers } from '../../engine/environment/leftovers.js';
+import { containLeftovers } from '../../engine/execution/leftovers.js';
 import { restoreRealTime } from '../../engine/environment/real-time.js';
 import { atTime } from '../../engine/environment/update-time.js';
 import { StatementWarnings } from '../../engine/execution/statement-warnings.js';

@@ -5,7 +5,7 @@ import { Worker } from 'node:worker_threads';
 import { thrownText } from '../../base/errors.js';
 import { LIMITS } from '../../base/limits.js';
 import type { Service } from '../../engine/service/define.js';
-import { withLoggedLeftovers } from '../../engine/environment/leftover-log.js';
+import { withLoggedLeftovers } from '../../engine/execution/leftover-log.js';
 import { StatementWarnings } from '../../engine/execution/statement-warnings.js';
 import { omitNotices } from '../../engine/limits/long-run-notice.js';
 import { residentOrPeakBytes } from '../../engine/limits/memory-growth.js';

@@ -2,7 +2,7 @@
 
 import { z } from 'zod';
 import { defineService, type Service } from '../../../src/engine/service/define.js';
-import type { MergedDatabase } from '../../../src/engine/merged/definition.js';
+import type { MergedDatabase } from '../../../src/engine/contract/table-definition.js';
 import type { Database } from '../../../src/platform/ports/database.js';
 
 const tables = { notes: { key: { id: z.string() }, columns: { text: z.string() } } };

@@ -2,7 +2,7 @@
 
 import { expect } from 'chai';
 import { z } from 'zod';
-import type { TableDefinition } from '../../../src/engine/merged/definition.js';
+import type { TableDefinition } from '../../../src/engine/contract/table-definition.js';
 import { openSqlDatabase, type SqlDatabase } from '../../../src/engine/sqlite/sql-database.js';
 import { withKysely } from '../../../src/kysely.js';
 import { type Db, OneReplica, serviceOf } from '../references/one-replica.js';

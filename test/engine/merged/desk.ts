@@ -3,7 +3,7 @@
 import { z } from 'zod';
 import type { Random } from '../../../src/base/random.js';
 import type { Service } from '../../../src/engine/service/define.js';
-import { defineTable } from '../../../src/engine/merged/definition.js';
+import { defineTable } from '../../../src/engine/contract/table-definition.js';
 import { type Changes, NOTES, type Row, tasksService, type Write } from './tasks.js';
 
 export const PLAIN_COMMENTS = defineTable({

@@ -3,7 +3,7 @@ import { z } from 'zod';
 import { MemoryStore } from '../../../lab/sim/hosts/memory-store.js';
 import { type Random, SeededRandom } from '../../../src/base/random.js';
 import { defineService, type Service } from '../../../src/engine/service/define.js';
-import type { TableDefinition } from '../../../src/engine/merged/definition.js';
+import type { TableDefinition } from '../../../src/engine/contract/table-definition.js';
 import { openPagedDatabase } from '../../../src/engine/sqlite/pages/paged-database.js';
 import { openSqlDatabase } from '../../../src/engine/sqlite/sql-database.js';
 import type { UpdateBody } from '../../../src/log/record.js';

@@ -6,7 +6,10 @@ import type { UpdateBody } from '../../../src/log/record.js';
 import { Quota } from '../../../src/server/replica/state/quota.js';
 import { defineUpdate } from '../../../src/engine/contract/contract.js';
 import { defineService } from '../../../src/engine/service/define.js';
-import type { MergedDatabase, TableDefinition } from '../../../src/engine/merged/definition.js';
+import type {
+  MergedDatabase,
+  TableDefinition,
+} from '../../../src/engine/contract/table-definition.js';
 import { atWriteTime } from '../../../src/engine/execution/timed-service.js';
 import { stampTextFrom } from '../../../src/timestamp/stamp.js';
 import { OpenService, openService, sourceOf } from '../support.js';

@@ -4,7 +4,10 @@ import { z } from 'zod';
 import type { Random } from '../../../src/base/random.js';
 import type { Json, Schemas, ServiceInput } from '../../../src/engine/contract/contract.js';
 import { defineService, type Service } from '../../../src/engine/service/define.js';
-import { defineTable, type TableDefinitions } from '../../../src/engine/merged/definition.js';
+import {
+  defineTable,
+  type TableDefinitions,
+} from '../../../src/engine/contract/table-definition.js';
 
 export const NOTES = defineTable({
   key: { id: z.string() },

@@ -3,7 +3,7 @@
 import { expect } from 'chai';
 import { z } from 'zod';
 import type { FileReference } from '../../../src/base/file-reference.js';
-import type { MergedDatabase } from '../../../src/engine/merged/definition.js';
+import type { MergedDatabase } from '../../../src/engine/contract/table-definition.js';
 import type { NoTables } from '../../../src/engine/contract/contract.js';
 import { defineService } from '../../../src/engine/service/define.js';
 import { addFile } from '../../../src/files/of-store.js';

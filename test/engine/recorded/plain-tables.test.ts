@@ -5,7 +5,7 @@ import fc from 'fast-check';
 import { z } from 'zod';
 import type { SessionId } from '../../../src/base/ids.js';
 import { defineService, type Service } from '../../../src/engine/service/define.js';
-import type { TableDefinitions } from '../../../src/engine/merged/definition.js';
+import type { TableDefinitions } from '../../../src/engine/contract/table-definition.js';
 import { openSqlDatabase, type SqlDatabase } from '../../../src/engine/sqlite/sql-database.js';
 import { bodyFrom } from '../../../src/wire/digest.js';
 import { bodyOf, build, Replica, type Write } from '../spare/builds.js';

@@ -6,7 +6,7 @@ import type { SessionId } from '../../../src/base/ids.js';
 import { refuse } from '../../../src/base/refusal.js';
 import { defineService } from '../../../src/engine/service/define.js';
 import { Engine } from '../../../src/engine/engine.js';
-import type { MergedDatabase } from '../../../src/engine/merged/definition.js';
+import type { MergedDatabase } from '../../../src/engine/contract/table-definition.js';
 import { countDuplicates } from '../../../src/engine/merged/unique.js';
 import { encodeDecision } from '../../../src/engine/recorded/decision.js';
 import { encodeWrites, type LoggedWrite } from '../../../src/engine/recorded/format.js';

@@ -3,7 +3,7 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
 import { z } from 'zod';
-import type { TableDefinition } from '../../../src/engine/merged/definition.js';
+import type { TableDefinition } from '../../../src/engine/contract/table-definition.js';
 import { openSqlDatabase, type SqlDatabase } from '../../../src/engine/sqlite/sql-database.js';
 import { type Db, OneReplica, serviceOf } from './one-replica.js';
 

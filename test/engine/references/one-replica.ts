@@ -3,9 +3,9 @@
 import { z } from 'zod';
 import type { SessionId } from '../../../src/base/ids.js';
 import { Engine } from '../../../src/engine/engine.js';
-import type { TableDefinitions } from '../../../src/engine/merged/definition.js';
+import type { TableDefinitions } from '../../../src/engine/contract/table-definition.js';
 import { decodeDecision } from '../../../src/engine/recorded/decision.js';
-import { recordCall } from '../../../src/engine/recorded/record-call.js';
+import { recordCall } from '../../../src/engine/execution/record-call.js';
 import { defineService, type Service } from '../../../src/engine/service/define.js';
 import type { Recording } from '../../../src/engine/service/recording.js';
 import type { UpdateBody } from '../../../src/log/record.js';

@@ -2,7 +2,7 @@
 
 import { expect } from 'chai';
 import { z } from 'zod';
-import type { TableDefinitions } from '../../../src/engine/merged/definition.js';
+import type { TableDefinitions } from '../../../src/engine/contract/table-definition.js';
 import { countOrphans } from '../../../src/engine/merged/references/orphans.js';
 import type { Reference } from '../../../src/engine/merged/table.js';
 import { defineService } from '../../../src/engine/service/define.js';

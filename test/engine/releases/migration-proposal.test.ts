@@ -6,7 +6,7 @@ import { z } from 'zod';
 import { thrownText } from '../../../src/base/errors.js';
 import type { Schemas, ServiceInput } from '../../../src/engine/contract/contract.js';
 import { defineService, type Service } from '../../../src/engine/service/define.js';
-import type { TableDefinitions } from '../../../src/engine/merged/definition.js';
+import type { TableDefinitions } from '../../../src/engine/contract/table-definition.js';
 import { openSqlDatabase } from '../../../src/engine/sqlite/sql-database.js';
 
 type Tables = Pick<ServiceInput<Schemas, Schemas>, 'schema'> & {

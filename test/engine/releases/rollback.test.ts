@@ -3,7 +3,7 @@
 import { expect } from 'chai';
 import { z } from 'zod';
 import { FatalError } from '../../../src/base/errors.js';
-import type { TableDefinition } from '../../../src/engine/merged/definition.js';
+import type { TableDefinition } from '../../../src/engine/contract/table-definition.js';
 import { encodeDecision } from '../../../src/engine/recorded/decision.js';
 import { spareReportOf } from '../../../src/engine/spare/summary.js';
 import { readNote } from '../../../src/engine/sql/schema-notes.js';

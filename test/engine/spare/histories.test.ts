@@ -4,7 +4,10 @@ import { expect } from 'chai';
 import fc from 'fast-check';
 import { z } from 'zod';
 import type { Service } from '../../../src/engine/service/define.js';
-import type { TableDefinition, TableDefinitions } from '../../../src/engine/merged/definition.js';
+import type {
+  TableDefinition,
+  TableDefinitions,
+} from '../../../src/engine/contract/table-definition.js';
 import { spareReportOf } from '../../../src/engine/spare/summary.js';
 import { openSqlDatabase } from '../../../src/engine/sqlite/sql-database.js';
 import { stampTextFrom } from '../../../src/timestamp/stamp.js';

@@ -8,7 +8,7 @@ import { refuse } from '../../../src/base/refusal.js';
 import type { Update } from '../../../src/engine/contract/contract.js';
 import { convergenceProperty, type RandomUpdate } from '../../../src/tools/kit/convergence/kit.js';
 import { defineService, inputOfService, type Service } from '../../../src/engine/service/define.js';
-import type { TableDefinitions } from '../../../src/engine/merged/definition.js';
+import type { TableDefinitions } from '../../../src/engine/contract/table-definition.js';
 import { checkConvergence } from '../../../src/testing.js';
 import { ProcessEnvironment } from '../../../src/tools/kit/environment.js';
 import { sourceOf } from '../../engine/support.js';

@@ -3,7 +3,7 @@
 import { expect } from 'chai';
 import type { WorldInit } from '../../../lab/sim/world.js';
 import { defineService, inputOfService, type Service } from '../../../src/engine/service/define.js';
-import type { TableDefinitions } from '../../../src/engine/merged/definition.js';
+import type { TableDefinitions } from '../../../src/engine/contract/table-definition.js';
 import { library } from '../../engine/recorded/library-service.js';
 import { expectRest } from '../crowd.js';
 import { World } from '../world.js';

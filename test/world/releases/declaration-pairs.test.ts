@@ -3,7 +3,7 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
 import { z } from 'zod';
-import type { TableDefinitions } from '../../../src/engine/merged/definition.js';
+import type { TableDefinitions } from '../../../src/engine/contract/table-definition.js';
 import { build, Members } from './two-members.js';
 
 const text = z.string();

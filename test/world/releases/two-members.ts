@@ -1,7 +1,7 @@
 /** Two members of a service, which run any declaration of its tables. */
 
 import { z } from 'zod';
-import type { TableDefinitions } from '../../../src/engine/merged/definition.js';
+import type { TableDefinitions } from '../../../src/engine/contract/table-definition.js';
 import { defineService, type Service } from '../../../src/engine/service/define.js';
 import { startWorld, type World } from '../world.js';
 

@@ -16,7 +16,7 @@ import type { Database } from '../../../src/platform/ports/database.js';
 import { refuse } from '../../../src/base/refusal.js';
 import type { ApplyContext } from '../../../src/engine/contract/contract.js';
 import { defineService, type Service } from '../../../src/engine/service/define.js';
-import { containLeftovers } from '../../../src/engine/environment/leftovers.js';
+import { containLeftovers } from '../../../src/engine/execution/leftovers.js';
 import { guardOwnProcess } from '../../../src/engine/environment/process-guard.js';
 import { expectFoundable } from '../../../src/engine/service/founding.js';
 import { openSqlDatabase } from '../../../src/engine/sqlite/sql-database.js';

@@ -208,7 +208,7 @@ describe("a service's permissions", () => {
       expect(await outcome(client.send(update))).to.equal('done');
     });
 
-    it('fail closed in an earlier release, which passes no claims', async () => {
+    it('fail closed if a front end passes no claims', async () => {
       const db = await openSqlDatabase();
       guarded.createTables(db);
       expect(() => guarded.query(db, 'notes', {}, 'ann')).to.throw(/passes no claims/);

@@ -6,7 +6,7 @@ import type { Founding } from '../../../lab/sim/world.js';
 import type { BackupClient, Client } from '../../../src/client/api.js';
 import { listFailed, resolveFailed } from '../../../src/client/admin/failed-updates.js';
 import { defineService, type Service } from '../../../src/engine/service/define.js';
-import { defineTable } from '../../../src/engine/merged/definition.js';
+import { defineTable } from '../../../src/engine/contract/table-definition.js';
 import { between, cut, expectRest, mend } from '../crowd.js';
 import { startWorld, World } from '../world.js';
 

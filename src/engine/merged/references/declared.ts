@@ -3,7 +3,7 @@
 import { assert } from '../../../base/assert.js';
 import type { SqlReference } from '../../../base/sql-query.js';
 import { alternatives, show } from '../../../base/text/phrases.js';
-import type { TableDefinition, TableDefinitions } from '../definition.js';
+import type { TableDefinition, TableDefinitions } from '../../contract/table-definition.js';
 import type { MergedTable, Reference } from '../table.js';
 
 const sharedLength = (columns: readonly string[], list: readonly string[]): number =>

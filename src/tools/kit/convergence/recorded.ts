@@ -5,7 +5,7 @@ import { during, type RunContext } from '../../../engine/contract/apply-context.
 import { isReturnedRefusal } from '../../../engine/contract/returned-values.js';
 import { timeOfStamp } from '../../../engine/environment/update-time.js';
 import { encodeRefusal, withSharedTexts } from '../../../engine/recorded/decision.js';
-import { expectFitting } from '../../../engine/recorded/record-call.js';
+import { expectFitting } from '../../../engine/execution/record-call.js';
 import type { Recording } from '../../../engine/service/recording.js';
 import type { UpdateBody } from '../../../log/record.js';
 import type { StateDatabase } from '../../../platform/ports/database.js';

@@ -13,7 +13,7 @@ import { isMarked, withoutMark } from '../../wire/random-mark.js';
 import { during } from '../contract/apply-context.js';
 import type { Service } from '../service/define.js';
 import type { Recording } from '../service/recording.js';
-import type { Recorded } from './recording.js';
+import type { Recorded } from '../recorded/recording.js';
 
 type Call = Pick<
   ClientUpdate,

@@ -4,10 +4,10 @@ import { HearsayError } from '../../base/errors.js';
 import { failureText } from '../../base/text/failure-text.js';
 import type { Outside } from '../contract/contract.js';
 import type { Service } from '../service/define.js';
-import { isUnfulfilled } from './promise-state.js';
-import { observeRefusals, type OnDropped } from './dropped-refusals.js';
-import { FINALIZER, listenersOfService, PROCESS_LISTENER } from './process-guard.js';
-import { type Resource, runAs, type ServiceCall } from './service-calls.js';
+import { isUnfulfilled } from '../environment/promise-state.js';
+import { observeRefusals, type OnDropped } from '../environment/dropped-refusals.js';
+import { FINALIZER, listenersOfService, PROCESS_LISTENER } from '../environment/process-guard.js';
+import { type Resource, runAs, type ServiceCall } from '../environment/service-calls.js';
 
 export interface LeftoverListener {
   /** A synchronous function has returned, and `what` goes on: `a timer`. To fail the call, throw. */

@@ -10,7 +10,7 @@ import { copyArguments } from '../../wire/arguments.js';
 import type { Arguments } from '../../wire/messages.js';
 import { withoutMark } from '../../wire/random-mark.js';
 import type { Service } from '../service/define.js';
-import { appliedArguments, disputedIn } from './applied-arguments.js';
+import { appliedArguments } from '../recorded/applied-arguments.js';
 
 type Call = Omit<UpdateBody, 'digest'>;
 /** Throws HearsayError INVALID. */
@@ -56,29 +56,9 @@ export class OwnParse {
     const { operation, user, trial } = body;
     // The service's rule counts as a check.
     if (!service.operations.some((each) => each.name === operation && each.hasCheck)) return false;
-    if (service.permissions !== undefined && trial?.claims === undefined) {
-      this.#expectUndisputed(body, args);
-      return false;
-    }
     const claims = trial?.claims === undefined ? undefined : (JSON.parse(trial.claims) as Claims);
     const refusal = service.check(db, operation, copyArguments(withoutMark(args)), user, claims);
     if (refusal !== undefined) throw new HearsayError('REFUSED', refusal.refused);
     return true;
-  }
-
-  /** Release 0.7.0 passes no claims on, so the rule cannot run again. */
-  #expectUndisputed(body: UpdateBody, own: Arguments): void {
-    const renamed = (args: Arguments): Arguments =>
-      this.#service.withPresentNames(body.operation, args);
-    const name = disputedIn({
-      sent: renamed(asSent(body).args),
-      parsed: renamed(body.args),
-      own: renamed(own),
-    });
-    if (name !== undefined)
-      throw new HearsayError(
-        'INVALID',
-        `it converts ${name} to another value than authorize has judged`,
-      );
   }
 }

@@ -6,8 +6,8 @@ import { shortened } from '../../base/text/phrases.js';
 import type { UpdateBody } from '../../log/record.js';
 import type { Service } from '../service/define.js';
 import { firstNameOf } from '../merged/name-history.js';
-import { mergedWritesOf } from './decision.js';
-import { decodeWrites } from './format.js';
+import { mergedWritesOf } from '../recorded/decision.js';
+import { decodeWrites } from '../recorded/format.js';
 
 /** Returns the names that were dropped only after this replica had first executed an update. */
 export type DroppedAfter = (body: UpdateBody) => readonly string[];

@@ -14,11 +14,11 @@ import type { Service } from '../service/define.js';
 import { isReturnedRefusal } from '../contract/returned-values.js';
 import { contextOf } from '../calls/call-runner.js';
 import type { RoundedIntegers } from '../contract/rounded-integers.js';
-import type { UpdateBodies } from '../execution/update-bodies.js';
+import type { UpdateBodies } from './update-bodies.js';
 import type { Supervisor } from '../limits/supervisor.js';
-import { encodeRefusal, withSharedTexts } from './decision.js';
+import { encodeRefusal, withSharedTexts } from '../recorded/decision.js';
 import { expectFitting } from './record-call.js';
-import { TrialState, TriedUpdate } from './trial-state.js';
+import { TrialState, TriedUpdate } from '../recorded/trial-state.js';
 
 export interface TrialInit {
   readonly service: Service;

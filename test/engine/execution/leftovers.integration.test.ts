@@ -183,7 +183,7 @@ describe('a process whose service leaves work behind', () => {
   });
 
   it('stops tracking promises once a service file has imported hearsay', () => {
-    const loader = new URL('../../../src/engine/environment/leftover-log.js', import.meta.url);
+    const loader = new URL('../../../src/engine/execution/leftover-log.js', import.meta.url);
     const program = `
       import { executionAsyncId } from 'node:async_hooks';
       import { setImmediate as nextTurn } from 'node:timers/promises';

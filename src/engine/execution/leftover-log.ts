@@ -9,11 +9,11 @@ import { ProblemLog } from '../../platform/runtime/problem-log.js';
 import type { RecentFaults } from '../../platform/runtime/recent-faults.js';
 import type { Service } from '../service/define.js';
 import { faultWords } from '../../base/text/failure-text.js';
-import { warnerOfDropped } from './dropped-refusals.js';
-import { installDateFollower } from './followers.js';
+import { warnerOfDropped } from '../environment/dropped-refusals.js';
+import { installDateFollower } from '../environment/followers.js';
 import { containLeftovers, type LeftoverListener, titleOf } from './leftovers.js';
-import { guardOwnProcess, LOADING, mayBeOfProgram } from './process-guard.js';
-import { runAs } from './service-calls.js';
+import { guardOwnProcess, LOADING, mayBeOfProgram } from '../environment/process-guard.js';
+import { runAs } from '../environment/service-calls.js';
 
 type Sink = Pick<EventSink, 'say'>;
 

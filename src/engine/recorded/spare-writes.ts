@@ -4,9 +4,9 @@ import type { PrefixesOf } from '../../base/rows/rows-query.js';
 import type { Database, SqlValue } from '../../platform/ports/database.js';
 import type { MergedTable } from '../merged/table.js';
 import type { StoreWrite } from '../merged/write.js';
-import type { LoggedWrite } from '../recorded/format.js';
-import type { WriteLayout } from '../recorded/layout.js';
-import type { Translation } from '../recorded/translation.js';
+import type { LoggedWrite } from './format.js';
+import type { WriteLayout } from './layout.js';
+import type { Translation } from './translation.js';
 import { kindWrittenBy } from '../merged/column-kinds.js';
 import { firstNameOf, markOfName } from '../merged/name-history.js';
 import {
@@ -16,8 +16,8 @@ import {
   spareNamesIn,
   SpareRows,
   WHOLE_TABLE,
-} from './storage.js';
-import { WideTable } from './wide-table.js';
+} from '../spare/storage.js';
+import { WideTable } from '../spare/wide-table.js';
 
 export class SpareWrites {
   readonly #layout: WriteLayout;
