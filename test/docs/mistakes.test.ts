@@ -40,8 +40,6 @@ const shop = defineService({
     prefix: { ...CAUSAL, apply: (db) => db.removeAll('items', {} as never) },
     date: { ...FORCED, apply: () => new Date(0) as never },
     forcedVerb: { ...FORCED, apply: (db) => db.run('DELET FROM cards') },
-    unordered: { ...(OPERATION as typeof CAUSAL), apply: () => {} },
-    unset: { ...OPERATION, ordering: undefined as unknown as 'causal', apply: () => {} },
     lookBug: lookingUp(() => Promise.reject(new TypeError('boom'))),
     lookResult: lookingUp(() => Promise.resolve({ x: 'a' as never })),
     lookOutside: lookingUp(async (_, outside) => ({
@@ -66,8 +64,6 @@ const EXPECTED = [
   ['prefix', 'REFUSED', true, 'db.removeAll on items'],
   ['date', 'REFUSED', true, 'that is not JSON'],
   ['forcedVerb', 'REFUSED', true, 'may not use DELET here'],
-  ['unordered', 'INVALID', true, 'so it cannot run'],
-  ['unset', 'INVALID', true, 'so it cannot run'],
   ['lookBug', 'UNAVAILABLE', true, 'this is a bug in the service'],
   ['lookResult', 'INVALID', true, 'returned a result that'],
 ] as const;

@@ -7,7 +7,7 @@ import { isSame } from '../../base/json/same-values.js';
 import { show } from '../../base/text/phrases.js';
 import type { Update } from '../contract/contract.js';
 import { type AnySchema, definitionOf, hasDefault, schemasIn } from '../contract/schema-parts.js';
-import { loggingOf, parse, writesOnSamples } from './sampled-writes.js';
+import { parse, writesOnSamples } from './sampled-writes.js';
 import { VARIANTS } from './samples.js';
 
 interface Suspect {
@@ -34,25 +34,26 @@ export class OptionalDefaults {
     return this.#suspects.length > 0;
   }
 
-  /** The samples cannot reach every `patch`, and no SQL. */
-  get warnings(): string[] {
-    return this.#suspects.map(
-      (suspect) =>
-        `${describe(suspect)}, so apply gets the default if a caller omits it; ${REMEDY}`,
-    );
+  /** Runs the suspects' `apply` on samples, and describes each default that these do not show to be harmless. */
+  faults(): string[] {
+    return this.#suspects.flatMap((suspect) => {
+      const value = parse(suspect.argument, undefined);
+      if (value === undefined) return [];
+      const column = columnResetBy(suspect, value);
+      if (column === undefined && writesOnlyDeclaredTables(suspect)) return [];
+      const effect = column === undefined ? 'may reset a column' : `resets ${column}`;
+      return `${describe(suspect)}, so a call that omits it ${effect} to ${show(value)}; ${REMEDY}`;
+    });
   }
+}
 
-  /** Runs the suspects' `apply` on samples, and describes each default that resets a column. A logged call must keep its effect. */
-  proven(): string[] {
-    return this.#suspects
-      .filter(({ update }) => loggingOf(update) === 'writes')
-      .flatMap((suspect) => {
-        const value = parse(suspect.argument, undefined);
-        const column = value === undefined ? undefined : columnResetBy(suspect, value);
-        if (column === undefined) return [];
-        return `${describe(suspect)}, so a call that omits it resets ${column} to ${show(value)}; ${REMEDY}`;
-      });
-  }
+/** The samples show nothing about SQL, or about an `apply` that has stopped before its first write. */
+function writesOnlyDeclaredTables({ update }: Suspect): boolean {
+  let hasSql = false;
+  const runs = Array.from({ length: VARIANTS }, (_, variant) =>
+    writesOnSamples(update, variant, new Map(), () => (hasSql = true)),
+  );
+  return !hasSql && runs.some((writes) => writes.length > 0);
 }
 
 const describe = ({ place, operation }: Suspect): string =>

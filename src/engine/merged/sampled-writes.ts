@@ -49,6 +49,7 @@ export function writesOnSamples(
   update: Update,
   variant: number,
   fixed: ReadonlyMap<AnySchema, unknown>,
+  onRun?: () => void,
 ): SampledWrite[] {
   const samples = schemasOf(update).map((each) => sampleOf(each, variant, fixed));
   const args = Object.assign({}, ...samples) as Arguments;
@@ -63,7 +64,11 @@ export function writesOnSamples(
     return variant % 2 === 0 ? [{} as never] : [];
   };
   const db = {
-    ...{ all: rows, get: () => rows()[0], run: () => rows().length },
+    ...{ all: rows, get: () => rows()[0] },
+    run: (): number => {
+      onRun?.();
+      return rows().length;
+    },
     ...Object.fromEntries(METHODS.map((method) => [method, writerOf(method)])),
   };
   try {

@@ -16,8 +16,8 @@ export interface RecordedData {
   readonly fileScopes: FileScopes | null;
   /** Returns the migration that the forced tables still lack for this build, or null. */
   pendingMigration(db: StateDatabase, logsIndexes?: boolean): ForcedMigration | null;
-  /** Returns the versions whose migrations were edited after these data had run them. */
-  editedMigrations(db: StateDatabase): number[];
+  /** Describes each migration that was edited after these data had run it. */
+  editedMigrations(db: StateDatabase): string[];
   /** Executes a migration of any build. Returns null, or the reason why nothing has changed. */
   migrate(db: StateDatabase, migration: ForcedMigration): string | null;
   /** Throws FatalError if logged writes or stored files would mean something else than they did for these data. */
@@ -43,7 +43,7 @@ export function recordedDataOf(parts: Parts): RecordedData {
   return {
     fileScopes,
     pendingMigration: (db, logsIndexes) => migrations.pendingIn(db, logsIndexes),
-    editedMigrations: (db) => migrations.editedIn(db),
+    editedMigrations: (db) => migrations.editsIn(db),
 
     migrate(db, migration) {
       onNewTables(db);

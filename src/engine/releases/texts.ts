@@ -1,4 +1,4 @@
-/** Notes which text of each migration the data have run, so that a start can report a later edit (rule N7). */
+/** Notes which text of each migration the data have run, so that a start can refuse a later edit (rule N7). */
 
 import { digestOf } from '../../base/digest.js';
 import type { Database, StateDatabase } from '../../platform/ports/database.js';
@@ -31,7 +31,21 @@ export function noteOwnTexts(db: StateDatabase, own: MigrationTexts): void {
 export const noteLoggedTexts = (db: StateDatabase, logged: MigrationTexts): void =>
   writeNote(db, NOTE, { ...storedIn(db), ...logged });
 
-export const editedIn = (db: Database, own: MigrationTexts): number[] =>
-  Object.entries(storedIn(db)).flatMap(([version, text]) =>
-    (own[version] ?? text) === text ? [] : Number(version),
-  );
+/**
+ * Describes each migration that had another text when the data ran it. A replica that migrates later would get other rows,
+ * so an edit counts only if its comment names the earlier text.
+ */
+export const editsIn = (
+  db: Database,
+  own: MigrationTexts,
+  written: Readonly<Record<string, string>> = {},
+): string[] =>
+  Object.entries(storedIn(db)).flatMap(([version, text]) => {
+    const comment = `-- replaces ${text || 'nothing'}`;
+    if ((own[version] ?? text) === text || written[version]?.includes(comment)) return [];
+    return (
+      `EDITED MIGRATION: these data have run another text of migration ${version}, and no migration runs twice; ` +
+      'put the earlier text back, and make the correction in a new version. ' +
+      `If both texts give the same rows, add the line "${comment}" to that migration`
+    );
+  });

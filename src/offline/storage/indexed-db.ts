@@ -28,6 +28,8 @@ declare const indexedDB: {
   databases(): Promise<{ readonly name: string }[]>;
 };
 declare const IDBKeyRange: IdbKeyRanges;
+/** Only a secure context has `storage`, and a worker cannot call `persist`. */
+declare const navigator: { readonly storage?: { persist?(): Promise<boolean> } };
 
 const ENTRIES = 'entries';
 /** An empty object store with this prefix names the database. That name changes if the database is created again. */
@@ -132,6 +134,10 @@ class IndexedDbLog implements SharedLog {
       entries.clear();
       return [];
     });
+  }
+
+  keep(): void {
+    navigator.storage?.persist?.().catch(() => {});
   }
 
   async close(): Promise<void> {

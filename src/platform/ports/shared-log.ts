@@ -20,6 +20,8 @@ export interface SharedLog {
   replace(summary: LogEntry): Promise<void>;
   /** Deletes all texts, also if the storage is full. An empty text may stay. Positions continue. */
   clear(): Promise<void>;
+  /** Asks the platform not to evict the log. Absent if it never does. */
+  keep?(): void;
   /** Called when another tab has appended. A notice may be lost. */
   onAppend: () => void;
   close(): Promise<void>;

@@ -6,7 +6,7 @@ import { openService } from '../support.js';
 const id = z.string();
 const columns = { title: z.string(), note: z.string().default('') };
 
-type Db = Record<'put' | 'patch' | 'get', (...given: unknown[]) => unknown>;
+type Db = Record<'put' | 'patch' | 'get' | 'run', (...given: unknown[]) => unknown>;
 type Apply = (db: Db, args: Record<string, unknown>) => unknown;
 
 const KEY = { id: 'a' };
@@ -62,9 +62,15 @@ describe('an optional argument with a default', () => {
       expect(await noteAfterEdit(todoOf(partial, apply))).to.equal('');
   });
 
-  it('keeps its effect in a logged call, with a warning', async () => {
-    const service = todoOf(partial, patching, { logs: 'call' });
-    expect(service.warnings.join()).to.contain('note of edit is optional but has a default');
-    expect(await noteAfterEdit(service)).to.equal('');
+  it('is refused in a logged call', () => {
+    expect(() => todoOf(partial, patching, { logs: 'call' })).to.throw(RESETS);
+  });
+
+  it('is refused if the samples cannot show its effect', () => {
+    const inSql: Apply = (db, { note }) =>
+      db.run('UPDATE notes SET note = coalesce(?, note)', [note]);
+    const rarely: Apply = (db, changes) => changes['title'] === 'Rare' && patching(db, changes);
+    for (const apply of [inSql, rarely])
+      expect(() => todoOf(partial, apply, { ordering: 'forced' })).to.throw('may reset a column');
   });
 });

@@ -60,7 +60,7 @@ describe('a release with forced SQL', function () {
 
   async function release(service: Service, names: string): Promise<void> {
     for (const host of names.split(' ').map((name) => world.replica(name))) {
-      await world.until(host.crash());
+      if (host.isUp) await world.until(host.crash());
       host.service = service;
       await world.until(host.start());
       await world.run(5000);
@@ -166,14 +166,22 @@ describe('a release with forced SQL', function () {
     });
   }
 
-  it('warns of an edited migration, but not of a new comment', async () => {
-    await begin(bank({}));
-    await release(bank({ migration: TO_CENTS }), 'rm-3');
-    await release(bank({ migration: `-- Euros so far\n${TO_CENTS}` }), 'rm-2');
-    expect(log()).not.to.include('EDITED MIGRATION');
-    await release(bank({ migration: TO_CENTS.replace('100', '10') }), 'rm-3');
-    expect(log()).to.include('EDITED MIGRATION');
-  });
+  for (const [what, first, edited] of [
+    ['another factor', TO_CENTS, TO_CENTS.replace('100', '10')],
+    ['a statement in place of none', '', TO_CENTS],
+    ['no statement in place of one', TO_CENTS, ''],
+  ] as const)
+    it(`refuses a migration that has got ${what}, unless a comment names the earlier text`, async () => {
+      await begin(bank({}));
+      await release(bank({ migration: first }), 'rm-3');
+      await release(bank({ migration: `-- Euros so far\n${first}` }), 'rm-3');
+      await world.until(world.replica('rm-3').shutDown());
+      const error = await release(bank({ migration: edited }), 'rm-3').catch(String);
+      const [, comment] = /EDITED MIGRATION.*"(-- replaces \w+)"/.exec(error ?? '') ?? [];
+      expect(comment, String(error)).to.be.a('string');
+      await release(bank({ migration: `${comment}\n${edited}` }), 'rm-3');
+      expect(await pay()).to.include({ result: null });
+    });
 
   it('logs a repeated statement once', async () => {
     await begin(bank({}));

@@ -26,11 +26,11 @@ import {
   progressIn,
 } from './progress.js';
 import { targetOf } from './targets.js';
-import { editedIn, type MigrationTexts, noteOwnTexts, textsOf } from '../texts.js';
+import { editsIn, type MigrationTexts, noteOwnTexts, textsOf } from '../texts.js';
 
 type Declared = Pick<
   ServiceInput<Schemas, Schemas>,
-  'name' | 'version' | 'schema' | 'editionSince' | 'foreignKeys'
+  'name' | 'version' | 'schema' | 'editionSince' | 'foreignKeys' | 'migrations'
 >;
 
 /** What a start runs by itself. */
@@ -169,9 +169,8 @@ export class LoggedMigrations {
     return own.columns.every(([first]) => first === undefined || nameOf(first) !== column);
   }
 
-  /** Returns the versions whose migrations had another text when these data ran them. */
-  editedIn(db: Database): number[] {
-    return editedIn(db, this.#texts);
+  editsIn(db: Database): string[] {
+    return editsIn(db, this.#texts, this.#declared.migrations);
   }
 
   #pending(db: Database, progress: ForcedProgress): MigrationStatement[] {
