@@ -175,6 +175,8 @@ describe('a release with forced SQL', function () {
       await begin(bank({}));
       await release(bank({ migration: first }), 'rm-3');
       await release(bank({ migration: `-- Euros so far\n${first}` }), 'rm-3');
+      await pay();
+      await world.run(2000);
       await world.until(world.replica('rm-3').shutDown());
       const error = await release(bank({ migration: edited }), 'rm-3').catch(String);
       const [, comment] = /EDITED MIGRATION.*"(-- replaces \w+)"/.exec(error ?? '') ?? [];
