@@ -47,10 +47,10 @@ const MAY_IMPORT = {
   'engine/environment': engine(''),
   // The compiler loads only if two machines round differently.
   'engine/environment/math-uses': `${engine('environment')} esbuild`,
-  'engine/contract': engine('environment'),
+  'engine/contract': `${engine('environment')} type:engine/csv/records`,
   'engine/limits': engine('environment'),
   'engine/csv': engine('contract'),
-  'engine/sql': engine('environment contract'),
+  'engine/sql': `${engine('environment contract')} type:engine/merged/tables`,
   'engine/merged': engine('environment contract sql'),
   'engine/sqlite': `${engine('environment sql merged')} ${DATABASES}`,
   // Kysely is optional, so only `hearsay/kysely` may load it.

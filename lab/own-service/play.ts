@@ -25,6 +25,7 @@ import { converge } from '../sim/checks/liveness.js';
 import { SimulatedScene } from '../sim/scene.js';
 import { World } from '../sim/world.js';
 import { type Counts, Person } from './people.js';
+import { inSimulatedTime } from './simulated-time.js';
 import { type Happening, storyOf } from './story.js';
 import { type Finding, Witness } from './witness.js';
 
@@ -95,7 +96,7 @@ class Run {
     this.#seed = seed;
     this.#random = new SeededRandom(seed).child('own-service');
     this.#witness = new Witness({
-      service,
+      service: inSimulatedTime(service, () => this.#world?.scheduler.wallMs() ?? 0),
       promises: workload.promises ?? {},
       nowMs: () => this.#nowMs(),
     });

@@ -133,11 +133,24 @@ export class Engine<Db extends StateDatabase = StateDatabase> {
   }
 
   /** Returns the outcomes of the first forced updates, and leaves the state as it is (rule N6). Supervises itself. */
-  tryForced(bodies: readonly UpdateBody[], latest: Stamp, isTimeUp: () => boolean): Tried[] {
+  tryForced(
+    bodies: readonly UpdateBody[],
+    latest: Stamp,
+    isTimeUp: () => boolean,
+    widerTables: readonly string[] = [],
+  ): Tried[] {
     const { service, database, supervisor } = this;
     const { rounded } = this.#reader;
     return tryForced(
-      { service, database, supervisor, rounded, bodies: this.bodies, problems: this.#problems },
+      {
+        service,
+        database,
+        supervisor,
+        rounded,
+        bodies: this.bodies,
+        problems: this.#problems,
+        widerTables,
+      },
       bodies,
       latest,
       isTimeUp,

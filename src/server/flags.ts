@@ -285,6 +285,11 @@ export const REPLICA_FLAGS = {
     `while no member is heard, believe a clock that shows up to this much downtime or sleep (default: ${LIMITS.downtimeMs / (24 * HOUR_MS)}d)`,
     keepingTime,
   ),
+  drop: flag(
+    '--drop NAMES',
+    'let migrations drop these tables or columns, such as payments.euros, although the data have skipped the version before',
+    listOf({ parse: (name) => name.toLowerCase() }),
+  ),
   keepHistoryMs: flag(
     '--keep-history DURATION',
     'keep executed updates this long for "hearsay changes", such as 7d; "off" deletes them (default: as at the last start, at first off; a branch keeps 8d for a restore)',

@@ -126,7 +126,7 @@ export class FailedUpdates {
   /** Lists a done update until an operator discards it. A retry has no effect, even in release 0.6.0. */
   listDropped(body: UpdateBody, writes: string): void {
     const [id, stamp] = keyOf(body);
-    const error = `${DROPPED} but a migration has dropped names that it writes; store these values elsewhere if you need them, then discard it: ${writes}`;
+    const error = `${DROPPED} but a migration has dropped names that it writes, or cannot convert its values; store these values elsewhere if you need them, then discard it: ${writes}`;
     this.#store([id, ONLY_LISTED + stamp], error, { ...body, writes: '[0]', decision: undefined });
   }
 

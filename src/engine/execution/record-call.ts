@@ -29,7 +29,12 @@ export const callTimeOf = ({ calledAtMs, isStored, stamp }: Call): number | unde
   calledAtMs ?? (isStored === true ? undefined : stamp.physicalMs);
 
 /** Returns the writes for the parsed `args`. A retry through the same build gets the same text. Throws what `apply` throws. */
-export function recordCall(recording: Recording, call: Call, args: Arguments): Recorded {
+export function recordCall(
+  recording: Recording,
+  call: Call,
+  args: Arguments,
+  widerTables: readonly string[] = [],
+): Recorded {
   const { session, stamp, operation, user } = call;
   const context = {
     user,
@@ -38,6 +43,7 @@ export function recordCall(recording: Recording, call: Call, args: Arguments): R
     id: numberOf(call),
     isMarked: isMarked(args),
     calledAtMs: callTimeOf(call),
+    widerTables,
   };
   return during(context, () => recording.record(operation, withoutMark(args), context));
 }

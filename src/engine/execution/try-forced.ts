@@ -27,6 +27,7 @@ export interface TrialInit {
   readonly rounded: Pick<RoundedIntegers, 'withoutRounding'>;
   readonly bodies: Pick<UpdateBodies, 'ownParse'>;
   readonly problems: Pick<ProblemLog, 'tellFault'>;
+  readonly widerTables: readonly string[];
 }
 
 export type Tried = {
@@ -128,14 +129,18 @@ function begin(
 }
 
 function tryOne(
-  { service, database, supervisor, rounded, problems }: TrialInit,
+  { widerTables, service, database, supervisor, rounded, problems }: TrialInit,
   body: UpdateBody,
   tried: TriedUpdate,
 ): Run {
   const { recording, name } = service;
   const { operation, args, trial } = body;
   const { statements } = tried;
-  const context = { ...contextOf(body), calledAtMs: trial?.calledAtMs };
+  const context = {
+    ...contextOf(body),
+    calledAtMs: trial?.calledAtMs,
+    widerTables,
+  };
   try {
     const decision = supervisor.limit(() =>
       during(context, () =>

@@ -69,6 +69,13 @@ export class SpareWrites {
     });
   }
 
+  columnsIn(db: Database): (readonly [table: string, columns: readonly string[]])[] {
+    return Array.from(this.#tablesIn(db), ([table, { spareColumns }]) => [
+      table,
+      spareColumns.map((name) => name.slice(1)),
+    ]);
+  }
+
   #spareNamesOf({ method, table, key, values }: LoggedWrite): string[] {
     const { tables, dropped } = this.#layout;
     const own = Object.hasOwn(tables, table) ? tables[table] : undefined;

@@ -45,6 +45,7 @@ import { serviceWork } from './work/service-work.js';
 import type { Standings } from './work/standings.js';
 import { SignatureNews } from './signature-news.js';
 import { duplicateSearch, orphanSearch } from './state/broken-constraints.js';
+import { WiderTables } from './tables/wider-tables.js';
 import { SecondBodies } from './state/second-bodies.js';
 import { Migrator } from './state/migrator.js';
 import { isLongAbsent, withoutFiles } from './files-part.js';
@@ -92,6 +93,7 @@ export function assemble(
   const eventLog = new EventLog({ ...context, host: init.name });
   const eventRelay = new EventRelay({ ...context, host: init.name });
   const signatureNews = new SignatureNews(context, rollout.peers);
+  const widerTables = new WiderTables(context, rollout.peers);
   const secondBodies = new SecondBodies(sink);
   const [duplicates, orphans] = [duplicateSearch(context), orphanSearch(context)];
   const branchGuard = new BranchGuard(context);
@@ -127,6 +129,7 @@ export function assemble(
     branchQuestions,
     rollout.peers,
     signatureNews,
+    widerTables,
     migrator,
     lateRowReview(context, () => tables.reviewRows(rollout.peers.declaring)),
     duplicates,
@@ -148,6 +151,7 @@ export function assemble(
       branchReports,
       branchQuestions,
       signatureNews,
+      widerTables,
       secondBodies,
       duplicates,
       orphans,

@@ -135,11 +135,13 @@ export function reviewRollout({
   loop,
   rollout,
   signatureNews,
+  widerTables,
   onWriteFailure,
 }: Assembly): void {
   if (loop.isStopped) return;
   rollout.peers.review().catch(onWriteFailure);
   signatureNews.sendIfDue();
+  widerTables.review();
   const version = rollout.peers.commonVersion;
   if (version !== state.proposals.commonVersion)
     loop.handle({ kind: 'common-version', version, nowMs: loop.nowMs() });

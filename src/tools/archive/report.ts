@@ -59,7 +59,7 @@ export class ReplayReport {
 
   droppedLines(): string[] {
     if (this.#dropping === 0) return [];
-    const what = `${counted(this.#dropping)} wrote tables or columns that this version has dropped`;
+    const what = `${counted(this.#dropping)} wrote tables or columns that this version has dropped, or values that it cannot convert`;
     return [
       `  warning: ${what}; to get those values, export with an earlier --service`,
       ...this.#firstDropping,

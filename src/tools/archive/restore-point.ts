@@ -9,6 +9,7 @@ import { printable, printableJson } from '../../base/text/printable.js';
 import { flag, type Values } from '../../platform/flags/options.js';
 import { numberOf } from '../../log/record.js';
 import { packSnapshot } from '../../server/replica/disk/snapshot.js';
+import { REPLICA_FLAGS } from '../../server/flags.js';
 import { Replay } from '../../server/replica/state/replay.js';
 import type { Service } from '../../engine/service/define.js';
 import { isRecordedBy } from '../../engine/execution/record-call.js';
@@ -29,6 +30,7 @@ import type { DiskTransfer } from '../cli/transfer.js';
 import { type Archive, openArchive, batchesOf } from './archive.js';
 import { type Choice, RestoreCut } from './restore-cut.js';
 import { describeTime, isoTime, readPointInTime } from './point-in-time.js';
+import { ReplayedMigrations } from './replayed-migrations.js';
 import { ReplayReport } from './report.js';
 import { withoutMark } from '../../wire/random-mark.js';
 import { oneOf } from '../../platform/flags/values.js';
@@ -44,6 +46,7 @@ export const POINT_FLAGS = {
     "replay an archive's updates before this time, such as 14:04 or 2026-03-01T13:04Z (default: all)",
   ),
   leftOut: flag('--left-out FILE', 'write the updates that --until leaves out, as JSON lines'),
+  drop: REPLICA_FLAGS.drop,
   ranIn: flag(
     '--ran-in',
     'for an archive of edition 1: where the cluster kept its state',
@@ -123,7 +126,7 @@ async function replayArchive(
   archive: Archive,
   code: OldService | { readonly service: Service },
   untilMs: number | null,
-  { leftOut: leftOutFile, refill = false, ranIn }: WantedPoint,
+  { leftOut: leftOutFile, refill = false, ranIn, drop }: WantedPoint,
   transfer: DiskTransfer,
 ): Promise<RestorePoint> {
   const report = new ReplayReport();
@@ -134,6 +137,7 @@ async function replayArchive(
   const database = old?.database ?? (await openPages());
   transfer.onEnd(() => database.close());
   transfer.onEnd(shieldProcess());
+  const check = new ReplayedMigrations(service, database, drop);
   const replay = await Replay.open({
     ...{ service, database, state: archive.base.state, keepsSessions: refill },
     watchdog: threadWatchdog(),
@@ -148,8 +152,11 @@ async function replayArchive(
     for (const { origin, seq } of refill ? records : []) position.advance(origin, seq);
     for (const choice of choices) report.note(choice);
     if (leftOutFile !== undefined) listLeftOut(choices, leftOut);
-    await replay.execute(choices.filter(({ reason }) => reason === null));
+    const chosen = choices.filter(({ reason }) => reason === null);
+    for (const { update } of chosen) check.note(update.body);
+    await replay.execute(chosen);
   }
+  check.expectNoLoss();
   const corrections = old?.finish();
   if (leftOutFile !== undefined)
     await writing(leftOutFile, () => writeFileAtomically(leftOutFile, [leftOut]));

@@ -104,6 +104,7 @@ const optionsFor = (service: Service) => ({
   fileStore: REPLICA_FLAGS.fileStore,
   fileQuotaBytes: REPLICA_FLAGS.fileQuotaBytes,
   logLimit: REPLICA_FLAGS.logLimit,
+  drop: REPLICA_FLAGS.drop,
   keepHistoryMs: REPLICA_FLAGS.keepHistoryMs,
   historyBytes: REPLICA_FLAGS.historyBytes,
   withClient: toggle('--no-client', 'open no client; run until SIGINT (Ctrl-C), SIGTERM or SIGHUP'),

@@ -5,6 +5,7 @@ import { HearsayError } from '../../base/errors.js';
 import type { Random } from '../../base/random.js';
 import type { Database } from '../../platform/ports/database.js';
 import { describeOrphans } from '../../engine/merged/references/orphans.js';
+import { harmsOfConversions } from '../../engine/releases/fit/converted-rows.js';
 import type { Service } from '../../engine/service/define.js';
 
 /** An update to test. The test chooses its session, stamp and dependencies. */
@@ -52,6 +53,7 @@ export class WorkloadNotes {
   readonly #service: Service;
   readonly #allowsOrphans: boolean;
   readonly #hasSucceeded = new Map<string, boolean>();
+  #harm: string | undefined;
   readonly #orphans = new Map<object, string>();
 
   constructor(service: Service, allowOrphans = false) {
@@ -64,6 +66,7 @@ export class WorkloadNotes {
   }
 
   onFinalState(db: Database): void {
+    this.#harm ??= [...harmsOfConversions(db, this.#service.version)][0];
     if (this.#allowsOrphans) return;
     for (const reference of this.#service.recording.references) {
       const found = this.#orphans.has(reference) ? null : describeOrphans(db, reference);
@@ -75,7 +78,9 @@ export class WorkloadNotes {
     const untested = [...this.#hasSucceeded].flatMap(([operation, isDone]) =>
       isDone ? [] : operation,
     );
+    const refusal = `${this.#harm}, so a start would be refused: handle such a value in USING`;
     return [
+      ...(this.#harm === undefined ? [] : [refusal]),
       ...untested.map(
         (operation) =>
           `${operation} has never succeeded, so its \`apply\` is untested: create the rows that it needs in \`begin\`, or take their keys from the second argument of makeUpdate`,

@@ -3,6 +3,7 @@
 import type { Claims } from '../../base/claims.js';
 import type { Random } from '../../base/random.js';
 import type { Source } from '../../platform/ports/source.js';
+import type { FirstRows } from './first-rows.js';
 import type { DoneUpdate, DoneUpdates, FirstUpdate, RandomUpdate } from './earlier-updates.js';
 import type { Service, TypedService } from '../../engine/service/define.js';
 
@@ -77,6 +78,8 @@ export interface Workload<Known extends Service = Service> {
   readonly allowOrphans?: boolean;
   /** @default nothing is promised */
   readonly promises?: PromisesOf<Known>;
+  /** The rows with which each test begins, by table. With `earlier`, they are rows of that version. @default none */
+  readonly rows?: FirstRows;
   /** Initial data for the service's `seed`. @default none: the tables are empty at first */
   readonly source?: Source;
   /** Accepts promises, timers and sockets that service code leaves behind, unless they fail. @default false */

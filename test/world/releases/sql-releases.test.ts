@@ -83,7 +83,6 @@ describe('a release with forced SQL', function () {
   }
   const amounts = () => valuesOf('SELECT group_concat(amount) FROM payments');
   const indexes = () => valuesOf("SELECT count(*) FROM sqlite_schema WHERE name = 'by_amount'");
-  const log = () => world.said.join();
 
   it('moves the primary to an upgraded member once rows are converted', async () => {
     await begin(bank({}));

@@ -26,6 +26,7 @@ import {
   progressIn,
 } from './progress.js';
 import { targetOf } from './targets.js';
+import { isConvert } from '../../merged/convert-statement.js';
 import { editsIn, type MigrationTexts, noteOwnTexts, textsOf } from '../texts.js';
 
 type Declared = Pick<
@@ -61,7 +62,7 @@ export class LoggedMigrations {
     this.#texts = textsOf(steps);
     this.#tables = tables;
     this.#statements = [...steps].flatMap(([to, all]) =>
-      all.map((sql, position) => [to, position, sql] as const),
+      all.flatMap((sql, position) => (isConvert(sql) ? [] : [[to, position, sql] as const])),
     );
   }
 

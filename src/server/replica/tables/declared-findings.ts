@@ -90,7 +90,11 @@ function findingOf(
   const isRunning =
     ran.includes(markOf(table.identity, own)) || peers.some(({ tables }) => isAmong(tables));
   // A release that no replica runs any more may have written no row with its default.
-  const isCertain = misfit.isCertain && (source !== 'hidden' || kind !== 'default');
+  // No migration has renamed its key, so a key with other names has another meaning.
+  const isCertain =
+    source === 'hidden'
+      ? kind === 'key' || (misfit.isCertain && kind !== 'default')
+      : misfit.isCertain;
   return {
     cause: `CHANGED COLUMN: ${title} ${words}`,
     risk: `this build may misread ${rows ?? 'the rows that other builds still write'}`,

@@ -1,0 +1,45 @@
+/** Lists the drops of declared tables and columns that some data have yet to run (rule N23). */
+
+import type { Database } from '../../../platform/ports/database.js';
+import { type NameHistory, nameAcross } from '../../merged/name-history.js';
+import { catalogOf } from '../../sql/statement-effects.js';
+import { isMerged } from '../merged-migration.js';
+
+export interface PendingDrop {
+  readonly version: number;
+  /** `table` or `table.column`, as the migration names it. */
+  readonly name: string;
+  /** Whether values are lost. `logged` is the latest version whose updates follow the data, or 0 if none follow. */
+  readonly losesValues: (logged: number) => boolean;
+}
+
+/** `written` is the version of the data. Call it before the migration. */
+export function pendingDropsIn(db: Database, history: NameHistory, written: number): PendingDrop[] {
+  // A conversion keeps the stored name.
+  const moves = history.steps.filter(
+    (step) => step[0] > written && history.conversionAt(step) === undefined,
+  );
+  const tables = moves.length === 0 ? [] : [...catalogOf(db).values()];
+  return moves.flatMap(([version, table, column, to], at) => {
+    const earlier = moves.slice(0, at);
+    const [tableThen] = nameAcross([table, null], earlier, true) ?? [];
+    const stored = tables.find(({ name }) => name.toLowerCase() === tableThen);
+    // The migration itself can copy the rows of a table in SQL.
+    if (to !== null || (stored !== undefined && !isMerged(stored))) return [];
+    const [, columnThen] = nameAcross([table, column], earlier, true) ?? [];
+    const cell = stored?.columns.find(({ name }) => name === columnThen);
+    const isStored = (column === null ? stored : cell) !== undefined;
+    const isSet = cell === undefined ? '1' : `"${cell.name}" IS NOT ${cell.fallback ?? 'NULL'}`;
+    const hasValues =
+      isStored && db.get(`SELECT 1 FROM "${stored?.name}" WHERE ${isSet}`) !== undefined;
+    return {
+      version,
+      name: column === null ? table : `${table}.${column}`,
+      losesValues: (logged) => hasValues || logged > (isStored ? 0 : written),
+    };
+  });
+}
+
+export const unwitnessedText = ({ version, name }: PendingDrop, remedy: string): string =>
+  `migration ${version} would delete the values of ${name}, and these data may lack a backfill that copies them; the data are unchanged: ` +
+  `${remedy} version ${version - 1} first and run its backfill, or allow the drop with --drop ${name}`;

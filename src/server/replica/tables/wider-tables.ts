@@ -1,0 +1,79 @@
+/**
+ * Finds the tables in which another build has columns that a process lacks. That process must not record a `put` there as
+ * it stands, because the put would reset those columns (rule N24).
+ */
+
+import type { WriteLayout } from '../../../engine/recorded/layout.js';
+import type { LinkId } from '../../../platform/runtime/links.js';
+import { isBranch } from '../../../replica/questions.js';
+import type { ReplicaContext } from '../components.js';
+import type { DriverPart } from '../parts.js';
+import type { PeerVersions } from '../peer-versions.js';
+
+const SINCE_PROTOCOL = 13;
+
+export class WiderTables implements DriverPart {
+  /** The identities of the tables that are wider than in this replica's build. */
+  own: readonly string[] = [];
+  readonly #context: ReplicaContext;
+  readonly #peers: PeerVersions;
+  /** By table, every column that this process has heard of. A build that is gone may still have writes on their way. */
+  readonly #columns = new Map<string, Set<string>>();
+  readonly #seen = new WeakSet<WriteLayout>();
+  readonly #sent = new Map<LinkId, string>();
+
+  constructor(context: ReplicaContext, peers: PeerVersions) {
+    this.#context = context;
+    this.#peers = peers;
+  }
+
+  eachSecond(): void {
+    this.review();
+  }
+
+  onLinkDown(link: LinkId): void {
+    this.#sent.delete(link);
+  }
+
+  /** Tells each front end what has changed for it. */
+  review(): void {
+    const { state, links, service } = this.#context;
+    const peers = this.#peers;
+    this.#learn();
+    // A branch without its link cannot know what the office has released.
+    const isCutOff =
+      isBranch(state) && [...state.membersAndLearners.values()].every(({ link }) => link === null);
+    this.own = this.#widerThan(service.engine.service.recording.layout);
+    for (const link of state.frontends.keys()) {
+      const { signature, versions } = peers.at(link) ?? {};
+      const layout = signature?.layout;
+      if (layout === undefined || (versions?.protocol ?? 0) < SINCE_PROTOCOL) continue;
+      const tables = isCutOff ? Object.keys(layout.tables) : this.#widerThan(layout);
+      if (tables.join() === (this.#sent.get(link) ?? '')) continue;
+      this.#sent.set(link, tables.join());
+      links.send(link, { kind: 'wider-tables', tables });
+    }
+  }
+
+  #learn(): void {
+    for (const [table, columns] of this.#context.service.spareColumns) this.#add(table, columns);
+    for (const { layout } of this.#peers.all) {
+      if (layout === undefined || this.#seen.has(layout)) continue;
+      this.#seen.add(layout);
+      for (const [table, { columns }] of Object.entries(layout.tables))
+        this.#add(table, Object.keys(columns));
+    }
+  }
+
+  #add(table: string, columns: readonly string[]): void {
+    this.#columns.set(table, new Set([...(this.#columns.get(table) ?? []), ...columns]));
+  }
+
+  #widerThan({ tables, dropped }: WriteLayout): string[] {
+    return Object.entries(tables).flatMap(([table, { columns }]) => {
+      const isUnknown = (column: string): boolean =>
+        !Object.hasOwn(columns, column) && !dropped.includes(`${table}.${column}`);
+      return [...(this.#columns.get(table) ?? [])].some(isUnknown) ? table : [];
+    });
+  }
+}

@@ -1,0 +1,51 @@
+/** Refuses the replay of an archive if the service's migrations lose values that the archived cluster still had (rules N22, N23). */
+
+import { HearsayError } from '../../base/errors.js';
+import { mergedWritesOf } from '../../engine/recorded/decision.js';
+import { recordingVersionIn } from '../../engine/recorded/format.js';
+import { harmsOfConversions } from '../../engine/releases/fit/converted-rows.js';
+import { type PendingDrop, unwitnessedText } from '../../engine/releases/fit/dropped-values.js';
+import { notedIn } from '../../engine/releases/migrations.js';
+import type { Service } from '../../engine/service/define.js';
+import type { UpdateBody } from '../../log/record.js';
+import type { StateDatabase } from '../../platform/ports/database.js';
+
+export class ReplayedMigrations {
+  readonly #service: Service;
+  readonly #database: StateDatabase;
+  readonly #drops: readonly PendingDrop[];
+  /** The latest version that has recorded a replayed update, or 0. */
+  #reached = 0;
+
+  /** `database` has the archive's backup, before the migration. */
+  constructor(service: Service, database: StateDatabase, allowed: readonly string[] = []) {
+    this.#service = service;
+    this.#database = database;
+    this.#drops = service.declaredTables
+      .pendingDropsIn(database, notedIn(database) || service.oldestVersion)
+      .filter(({ name }) => !allowed.includes(name));
+  }
+
+  note(body: UpdateBody): void {
+    const writes = mergedWritesOf(body);
+    if (writes !== null) this.#reached = Math.max(this.#reached, recordingVersionIn(writes));
+  }
+
+  /** Throws HearsayError INVALID. */
+  expectNoLoss(): void {
+    const reached = this.#reached;
+    const drop = this.#drops.find(
+      ({ version, losesValues }) => version > reached && losesValues(reached),
+    );
+    if (drop !== undefined)
+      throw new HearsayError('INVALID', unwitnessedText(drop, 'restore with'));
+    // A cluster that has run the version has listed such values itself.
+    if (reached >= this.#service.version) return;
+    const [harm] = harmsOfConversions(this.#database, this.#service.version);
+    if (harm !== undefined)
+      throw new HearsayError(
+        'INVALID',
+        `NOT CONVERTED: ${harm}: restore with the earlier version, and correct that row before the release`,
+      );
+  }
+}
