@@ -44,12 +44,14 @@ const MAY_IMPORT = {
   'platform/observe': `${CORE} platform/ports`,
   platform: `${FORMATS} node ws https-proxy-agent jose zod classic-level`,
 
+  // The engine gives each seed `source.records`, so this part of imports has no I/O, and lies below the engine.
+  'imports/cells': 'base platform/ports zod',
+
   'engine/environment': engine(''),
   // The compiler loads only if two machines round differently.
   'engine/environment/math-uses': `${engine('environment')} esbuild`,
-  'engine/contract': `${engine('environment')} type:engine/csv/records`,
+  'engine/contract': `${engine('environment')} type:imports/cells/records`,
   'engine/limits': engine('environment'),
-  'engine/csv': engine('contract'),
   'engine/sql': `${engine('environment contract')} type:engine/merged/tables`,
   'engine/merged': engine('environment contract sql'),
   'engine/sqlite': `${engine('environment sql merged')} ${DATABASES}`,
@@ -59,27 +61,28 @@ const MAY_IMPORT = {
   'engine/spare': engine('merged'),
   'engine/recorded': engine('contract sql merged guard spare'),
   'engine/releases': engine('environment contract sql merged guard spare recorded'),
-  'engine/service': engine('environment contract csv sql merged guard spare recorded releases'),
+  'engine/service': `${engine('environment contract sql merged guard spare recorded releases')} imports/cells/records`,
   'engine/calls': engine('contract limits sql service'),
   'engine/scopes': engine('environment merged service'),
   'engine/execution': engine(
     'environment contract limits merged guard spare recorded service calls scopes',
   ),
   engine: engine(''),
-  services: 'base platform/ports engine zod postcode',
+  services: 'base platform/ports imports/cells engine zod postcode',
+  imports: `${FORMATS} platform engine type:client client/admin/sql node zod csv-parse fflate yauzl`,
 
   'server/metrics': 'platform/ports',
   'server/shared': `${SERVER_DRIVER} type:replica/questions fflate`,
   'server/replica': `${SERVER_DRIVER} ${REPLICA_CORE}`,
   'server/frontend': `${SERVER_DRIVER} frontend`,
   'server/http': `${SERVER_DRIVER} type:server/frontend`,
-  server: `${FORMATS} ${REPLICA_CORE} platform engine services node pino prom-client csv-parse fflate yauzl aws4fetch`,
+  server: `${FORMATS} ${REPLICA_CORE} platform engine services imports node pino prom-client fflate aws4fetch`,
   client: `${CLIENT} jose`,
   offline: `${CLIENT} client node type:files`,
   files: `${CLIENT} client offline node`,
   device: `${CLIENT} offline engine sql.js`,
 
-  tools: `${FORMATS} platform engine services server client device browser node computed blessed esbuild preact`,
+  tools: `${FORMATS} platform engine services imports server client device browser node computed blessed esbuild preact`,
   // The checker judges what clients saw, so it must not know the protocol.
   'lab/check': 'base zod',
 };

@@ -21,7 +21,7 @@ export type {
   SqlValue,
   StateDatabase,
 } from './platform/ports/database.js';
-export type { RecordOptions, SeedSource } from './engine/csv/records.js';
+export type { RecordOptions, SeedSource } from './imports/cells/records.js';
 export type { Source, SourceRow } from './platform/ports/source.js';
 export type { QueryLimits, ServiceLimits } from './base/service-limits.js';
 export type { Claims } from './base/claims.js';

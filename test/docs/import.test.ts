@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { lossIn, numbersIn } from '../../src/engine/csv/numbers.js';
+import { lossIn, numbersIn } from '../../src/imports/cells/numbers.js';
 import { tableRows } from './pages.js';
 
 const codesIn = (cell = ''): string[] =>

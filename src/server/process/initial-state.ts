@@ -12,11 +12,11 @@ import { FatalError, HearsayError, thrownText } from '../../base/errors.js';
 import { orElse } from '../../base/or-else.js';
 import type { Source } from '../../platform/ports/source.js';
 import type { Service } from '../../engine/service/define.js';
-import { filesOfFolder, findImportFiles } from '../storage/import/find.js';
-import { importSourceOf, sourceOf } from '../storage/import/source.js';
-import { ImportSummary } from '../storage/import/summary.js';
+import { filesOfFolder, findImportFiles } from '../../imports/seed/find.js';
+import { importSourceOf, sourceOf } from '../../imports/seed/source.js';
+import { ImportSummary } from '../../imports/seed/summary.js';
 import type { Import } from '../shared/initial-hash.js';
-import type { FoundFiles, Reading } from '../storage/import/files.js';
+import type { FoundFiles, Reading } from '../../imports/formats/files.js';
 import {
   hasInitialState,
   type InitialState,

@@ -14,8 +14,8 @@ import { FileSpool } from '../../platform/files/file-bytes.js';
 import { nearestFolder } from '../../platform/files/nearest-folder.js';
 import type { StateDatabase } from '../../platform/ports/database.js';
 import type { Source } from '../../platform/ports/source.js';
-import type { FoundFiles } from '../storage/import/files.js';
-import { RowTracer } from '../storage/import/row-tracer.js';
+import type { FoundFiles } from '../../imports/formats/files.js';
+import { RowTracer } from '../../imports/seed/row-tracer.js';
 import type { InitialState } from '../storage/initial-state.js';
 
 /** The share of an import's time that goes to reading the files. The rest is hashing. */

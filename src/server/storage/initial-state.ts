@@ -15,7 +15,7 @@ import {
   writeCheckedFile,
 } from '../../platform/files/atomic-file.js';
 import { SMALL_BYTES } from '../../platform/files/file-bytes.js';
-import type { Reading } from './import/files.js';
+import type { Reading } from '../../imports/formats/files.js';
 import { attempt, reasonOf } from '../../platform/files/remedies.js';
 
 const FILE_NAME = 'initial-state';

@@ -8,7 +8,7 @@
 
 import type { Database } from '../../platform/ports/database.js';
 import type { Source } from '../../platform/ports/source.js';
-import { CsvTable } from '../../engine/csv/table.js';
+import { CsvTable } from '../../imports/cells/table.js';
 import {
   ABOUT_FORM,
   isAbout,

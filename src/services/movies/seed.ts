@@ -6,8 +6,8 @@
 
 import type { Database } from '../../platform/ports/database.js';
 import type { Source, SourceRow } from '../../platform/ports/source.js';
-import { lossIn } from '../../engine/csv/numbers.js';
-import { CsvTable } from '../../engine/csv/table.js';
+import { lossIn } from '../../imports/cells/numbers.js';
+import { CsvTable } from '../../imports/cells/table.js';
 import { show } from '../../base/text/phrases.js';
 import { isPrintable, isTag, isUserId, USER_FORM } from './forms.js';
 import {

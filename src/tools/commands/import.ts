@@ -12,13 +12,16 @@ import {
 import { listOf, oneOf, valueType } from '../../platform/flags/values.js';
 import type { Service } from '../../engine/service/define.js';
 import { DEFAULT_ADMINISTRATOR, DEFAULT_SERVICE, SERVICE } from '../../server/flags.js';
+import { patiently } from '../../server/files/patience.js';
 import { prepareInitialState } from '../../server/process/initial-state.js';
 import { command } from '../cli/command.js';
 import { Notices, showingProgress } from '../cli/notices.js';
 import { printAnswer, REMOTE_CLUSTER } from '../cli/reach.js';
 import type { Surroundings } from '../cli/surroundings.js';
-import { importRows } from '../import/import-rows.js';
-import type { Rename } from '../import/names.js';
+import { transferring } from '../cli/transfer.js';
+import { fileIdsIn, uploadFiles } from '../export/file-folder.js';
+import { importRows } from '../../imports/rows/import-rows.js';
+import type { Rename } from '../../imports/rows/names.js';
 import { loadService } from '../service-file/own-service.js';
 
 const rename = valueType('OLD=NEW or TABLE.OLD=NEW', (typed): Rename | undefined => {
@@ -99,7 +102,7 @@ function fillRunningCluster(
   const hasToken = Boolean(options.cluster.token ?? surroundings.environment['HEARSAY_TOKEN']);
   const { user = hasToken ? '' : DEFAULT_ADMINISTRATOR } = options;
   const request = {
-    ...{ path, service: name, tables, table, renames, files, isDryRun },
+    ...{ path, service: name, tables, table, renames, isDryRun },
     notation: { ...(decimal && { decimal }), ...(dates && { dates }) },
   };
   return printAnswer(
@@ -109,7 +112,27 @@ function fillRunningCluster(
       json: false,
     },
     surroundings,
-    (client) => importRows(client, request, surroundings),
+    (client) => {
+      const { scheduler, stderr } = surroundings;
+      const ids = files === undefined ? [] : fileIdsIn(files);
+      const ask = patiently((piece) => client.askFile(piece), scheduler);
+      const storeFiles =
+        files === undefined
+          ? undefined
+          : () =>
+              transferring(null, surroundings, (transfer) =>
+                uploadFiles(ask, ids, files, transfer.progressOf('storing files')),
+              );
+      return importRows(
+        client,
+        { ...request, storeFiles },
+        {
+          scheduler,
+          print: new Notices(stderr).say,
+          showing: (verb, work) => showingProgress(path, stderr, work, verb),
+        },
+      );
+    },
   );
 }
 

@@ -3,7 +3,7 @@
 import { HearsayError, thrownText } from '../../base/errors.js';
 import { printable } from '../../base/text/printable.js';
 import { runSql } from '../../client/admin/sql.js';
-import { csvLine } from '../../engine/csv/text.js';
+import { csvLine } from '../../imports/cells/text.js';
 import type { ExactValue, StateDatabase } from '../../platform/ports/database.js';
 import { decodeSnapshot } from '../../server/replica/disk/snapshot.js';
 import { BACKUP_OPTIONS, inDatabase, takeBackup } from '../cli/backups.js';

@@ -6,7 +6,7 @@ import { sqlTable } from '../lines/sql-table.js';
 import { needsMoreTime, runSql } from '../../client/admin/sql.js';
 import { argument, flag, toggle, usageError } from '../../platform/flags/options.js';
 import { wholeNumber } from '../../platform/flags/values.js';
-import { csvLine } from '../../engine/csv/text.js';
+import { csvLine } from '../../imports/cells/text.js';
 import { command, JSON_OUTPUT } from '../cli/command.js';
 import { errorText, exitStatusOf } from '../cli/errors.js';
 import { CLUSTER, type ClusterChoice, printAnswer } from '../cli/reach.js';

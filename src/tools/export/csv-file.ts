@@ -1,6 +1,6 @@
 /** Streams the result of a query as CSV, because the text may not fit into memory. */
 
-import { csvLine } from '../../engine/csv/text.js';
+import { csvLine } from '../../imports/cells/text.js';
 import type { StateDatabase } from '../../platform/ports/database.js';
 
 /** Characters that are written at once. */

@@ -4,11 +4,11 @@ import { basename, relative } from 'node:path';
 import { HearsayError } from '../../base/errors.js';
 import { counted } from '../../base/text/phrases.js';
 import { printable } from '../../base/text/printable.js';
-import { keyOf } from '../../engine/csv/table.js';
+import { keyOf } from '../../imports/cells/table.js';
 import { readOldSchema } from './old-schema.js';
 import { type PlannedTable, planTables } from './planned-tables.js';
 import { serviceText } from './service-text.js';
-import { inSqliteFile } from '../import/sqlite-inputs.js';
+import { inSqliteFile } from '../../imports/rows/sqlite-inputs.js';
 
 interface DatabaseProject {
   readonly files: Record<string, string>;

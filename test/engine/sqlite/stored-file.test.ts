@@ -1,7 +1,7 @@
 import { deflateRawSync, crc32 } from 'node:zlib';
 import { expect } from 'chai';
 import { SeededRandom } from '../../../src/base/random.js';
-import { inflated } from '../../../src/server/storage/import/files.js';
+import { inflated } from '../../../src/imports/formats/files.js';
 
 describe('a compressed file', () => {
   it('has the checksum of its content, in however many pieces it comes', () => {

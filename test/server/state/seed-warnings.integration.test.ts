@@ -7,7 +7,7 @@ import { expect } from 'chai';
 import { z } from 'zod';
 import { wholeOf } from '../../../src/base/byte-source.js';
 import { defineService } from '../../../src/engine/service/define.js';
-import type { SeedSource } from '../../../src/engine/csv/records.js';
+import type { SeedSource } from '../../../src/imports/cells/records.js';
 import type { TableWriter } from '../../../src/engine/merged/table-writer.js';
 import type { Database } from '../../../src/platform/ports/database.js';
 import { openSqlDatabase } from '../../../src/engine/sqlite/sql-database.js';

@@ -1,7 +1,7 @@
 import { fileURLToPath } from 'node:url';
 import { expect } from 'chai';
 import { hungry } from '../../../src/services/hungry/hungry.js';
-import { openFolderSource } from '../../../src/server/storage/import/source.js';
+import { openFolderSource } from '../../../src/imports/seed/source.js';
 import { openService } from '../../engine/support.js';
 
 /** The repository's db/hungry, seen from the compiled test in dist/test/services/hungry. */

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { HearsayError } from '../../../src/base/errors.js';
 import { movies } from '../../../src/services/movies/movies.js';
-import { tableRows } from '../../../src/server/storage/import/table-rows.js';
+import { tableRows } from '../../../src/imports/formats/table-rows.js';
 import { openService } from '../../engine/support.js';
 
 type File = 'movies.csv' | 'links.csv' | 'ratings.csv' | 'tags.csv';

@@ -1,0 +1,89 @@
+/** Derives from a column's zod schema how to read the text of its cells. */
+
+import type { z } from 'zod';
+import { jsonIn } from '../../base/or-else.js';
+import { listed, show } from '../../base/text/phrases.js';
+import { definitionOf } from './absent-cells.js';
+import { dateMeanings, type Meaning, momentMeanings, numberMeanings } from './notations.js';
+
+export interface CellType {
+  /** Completes "COLUMN must be …". */
+  readonly allowed: string;
+  readonly schema: z.ZodType;
+  meaningsOf(text: string): readonly Meaning[];
+}
+
+/** As people, PostgreSQL and spreadsheets in common languages write them. */
+const TRUE = /^(?:true|t|yes|y|1(?:\.0)?|wahr|ja|vrai|oui|verdadero|sí|vero|waar)$/i;
+const FALSE = /^(?:false|f|no|n|0(?:\.0)?|falsch|nein|faux|non|falso|onwaar)$/i;
+
+const MOMENT = 'a time with its zone, such as 2024-12-31T18:30:00Z';
+
+const truthMeanings = (text: string): Meaning[] =>
+  TRUE.test(text) || FALSE.test(text) ? [{ value: TRUE.test(text) }] : [];
+
+/** Returns one type for each alternative of a union. */
+export function cellTypesOf(schema: z.core.$ZodType): CellType[] {
+  const def = definitionOf(schema);
+  if ('innerType' in def) return cellTypesOf(def.innerType);
+  if (def.type === 'pipe') return cellTypesOf(def.in);
+  if (def.type === 'lazy') return cellTypesOf(def.getter());
+  if (def.type === 'union') return def.options.flatMap(cellTypesOf);
+  if (def.type === 'null' || def.type === 'undefined') return [];
+  const [allowed, meaningsOf] = readerOf(schema as z.ZodType);
+  return [{ allowed, meaningsOf, schema: schema as z.ZodType }];
+}
+
+export const isWhole = (schema: z.ZodType): boolean =>
+  /int/.test((schema as z.ZodNumber).format ?? '');
+
+type Reader = readonly [allowed: string, meaningsOf: CellType['meaningsOf']];
+
+function readerOf(schema: z.ZodType): Reader {
+  const { type } = schema.def;
+  if (type === 'number')
+    return ['a number', (text) => numberMeanings(text, isWhole(schema) ? 'count' : 'measure')];
+  if (type === 'boolean') return ['true or false', truthMeanings];
+  if (type === 'bigint')
+    return ['a whole number', (text) => (/^-?\d+$/.test(text) ? [{ value: BigInt(text) }] : [])];
+  if (type === 'enum') return choiceReader((schema as z.ZodEnum).options);
+  if (type === 'literal') return choiceReader([...(schema as z.ZodLiteral).values]);
+  if (type === 'date') return [`a date, or ${MOMENT}`, instantMeanings];
+  if (['array', 'tuple', 'object', 'record'].includes(type))
+    return ['JSON', (text) => [{ value: jsonIn(text) }].filter(({ value }) => value !== undefined)];
+  const { format } = schema as z.ZodString;
+  if (format === 'date') return ['a date such as 2024-12-31', dateMeanings];
+  if (format !== 'datetime') return ['text', (value) => [{ value }]];
+  const isValid = ({ value }: Meaning): boolean => schema.safeParse(value).success;
+  return [
+    MOMENT,
+    (value) => (isValid({ value }) ? [{ value }] : momentMeanings(value).filter(isValid)),
+  ];
+}
+
+/** A time without a zone would depend on the machine. */
+function instantMeanings(text: string): Meaning[] {
+  const moments = momentMeanings(text).filter(({ value }) => value.endsWith('Z'));
+  return (moments.length > 0 ? moments : dateMeanings(text)).map((each) => ({
+    ...each,
+    value: new Date(each.value),
+  }));
+}
+
+const folded = (text: string): string =>
+  text.toLowerCase().replace(/(?<=\p{L})[\s_-]+(?=\p{L})/gu, ' ');
+
+function choiceReader(choices: readonly unknown[]): Reader {
+  const meaningsOf = (text: string): Meaning[] => {
+    if (choices.includes(text)) return [{ value: text }];
+    const words = choices.filter(
+      (each) => typeof each === 'string' && folded(each) === folded(text),
+    );
+    const others = [...numberMeanings(text), ...truthMeanings(text)];
+    return [
+      ...words.map((value) => ({ value })),
+      ...others.filter(({ value }) => choices.includes(value)),
+    ];
+  };
+  return [`${choices.length > 1 ? 'one of ' : ''}${listed(choices.map(show))}`, meaningsOf];
+}

@@ -1,0 +1,94 @@
+/** Finds the inputs of an import: a file, the files of a folder, and the tables of each SQLite file. */
+
+import { readdirSync, statSync } from 'node:fs';
+import { basename, join } from 'node:path';
+import { HearsayError } from '../../base/errors.js';
+import type { RecordOptions } from '../cells/records.js';
+import { reasonOf } from '../../platform/files/remedies.js';
+import { gunzipped, piecesOf, SQLITE_MAGIC } from '../formats/files.js';
+import { csvRows } from './csv-rows.js';
+import type { Input } from './input.js';
+import { jsonRows } from './json-rows.js';
+import { sqliteInputs } from './sqlite-inputs.js';
+
+const TEXT_FILE = /^(.+)\.(?:(csv|tsv)|jsonl|ndjson)(\.gz)?$/i;
+
+const FORMATS = 'CSV (.csv, .tsv), JSON Lines (.jsonl, .ndjson) or SQLite';
+
+/** Registers the closing of a file. */
+type OnEnd = (cleanUp: () => void) => void;
+
+export interface FoundInputs {
+  readonly inputs: readonly Input[];
+  /** The path is one text file, which `--table` can assign to any table. */
+  readonly isTextFile: boolean;
+  /** The entries of a folder that have another format. */
+  readonly unread: readonly string[];
+}
+
+/** Throws HearsayError INVALID if `path` is neither a file of a known format nor a folder with such files. */
+export async function findInputs(
+  path: string,
+  notation: RecordOptions,
+  onEnd: OnEnd,
+): Promise<FoundInputs> {
+  if (!reading(path, () => statSync(path)).isDirectory()) {
+    const inputs = await inputsOfFile(path, notation, onEnd);
+    if (inputs === null) throw new HearsayError('INVALID', `${path} must be a file of ${FORMATS}`);
+    return { inputs, isTextFile: inputs[0]?.unit === 'line', unread: [] };
+  }
+  const [inputs, unread]: [Input[], string[]] = [[], []];
+  for (const name of reading(path, () => readdirSync(path)).sort()) {
+    if (name.startsWith('.')) continue;
+    const found = await inputsOfFile(join(path, name), notation, onEnd);
+    if (found === null) unread.push(name);
+    else inputs.push(...found);
+  }
+  if (inputs.length === 0) throw new HearsayError('INVALID', `${path} has no file of ${FORMATS}`);
+  return { inputs, isTextFile: false, unread };
+}
+
+/** Returns null for another format. */
+async function inputsOfFile(
+  path: string,
+  notation: RecordOptions,
+  onEnd: OnEnd,
+): Promise<Input[] | null> {
+  const found = reading(path, () => statSync(path));
+  if (!found.isFile()) return null;
+  const [start = []] = reading(path, () => [...piecesOf(path, 0, SQLITE_MAGIC.length)]);
+  if (String.fromCharCode(...start) === SQLITE_MAGIC) return sqliteInputs(path, onEnd);
+  const [, name, csv, gzip] = TEXT_FILE.exec(basename(path)) ?? [];
+  if (name === undefined) return null;
+  const { size } = found;
+  const damaged = (reason: string): Error =>
+    new HearsayError('INVALID', `${path} is damaged (${reason}): get it again`);
+  const chunks = (onRead?: (bytes: number) => void): Iterable<Uint8Array> => {
+    const stored = counted(piecesOf(path, 0, size), onRead);
+    return gzip === undefined ? stored : gunzipped(stored, damaged);
+  };
+  const rows: Input['rows'] = (target, onRead) =>
+    csv === undefined
+      ? jsonRows(path, chunks(onRead), target)
+      : csvRows({ path, chunks, onRead }, target, notation);
+  return [{ name, label: path, unit: 'line', size, rows }];
+}
+
+function* counted(
+  pieces: Iterable<Uint8Array>,
+  onRead?: (bytes: number) => void,
+): Generator<Uint8Array> {
+  let bytes = 0;
+  for (const piece of pieces) {
+    yield piece;
+    onRead?.((bytes += piece.length));
+  }
+}
+
+function reading<Result>(path: string, read: () => Result): Result {
+  try {
+    return read();
+  } catch (cause) {
+    throw new HearsayError('INVALID', `cannot read ${path}: ${reasonOf(cause)}`, { cause });
+  }
+}

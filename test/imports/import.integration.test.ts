@@ -1,0 +1,370 @@
+/** `hearsay import` into a running cluster (rule N21). */
+
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { gzipSync } from 'node:zlib';
+import { expect } from 'chai';
+import { IMPORT } from '../../src/base/import-update.js';
+import { LIMITS } from '../../src/base/limits.js';
+import { runSql } from '../../src/client/admin/sql.js';
+import { openSqlDatabase } from '../../src/engine/sqlite/sql-database.js';
+import {
+  type Client,
+  type Cluster,
+  type ClusterOptions,
+  connect,
+  startCluster,
+} from '../../src/index.js';
+import { createToken } from '../../src/platform/access/create-token.js';
+import { drawSecret } from '../../src/platform/access/shared-keys.js';
+import { type ClientRequest, RequestCheck } from '../../src/server/frontend/admission.js';
+import { runCommand } from '../tools/cli/run-command.js';
+import { firm } from './firm-service.js';
+
+const SERVICE = fileURLToPath(new URL('./firm-service.js', import.meta.url));
+
+const lines = (count: number, lineOf: (at: number) => string): string =>
+  Array.from({ length: count }, (_, at) => `${lineOf(at + 1)}\n`).join('');
+
+const failureOf = (work: Promise<unknown>): Promise<string> =>
+  work.then(
+    () => 'no error',
+    ({ code, message }: { code: string; message: string }) => `${code} ${message}`,
+  );
+
+describe('hearsay import into a running cluster', () => {
+  let folder: string;
+  let cluster: Cluster;
+  let admin: Client;
+
+  async function start(options: Partial<ClusterOptions> = {}, token = '') {
+    cluster = await startCluster({ service: firm, replicas: 1, ...options });
+    admin = await connect(cluster.frontends, token === '' ? { user: 'admin' } : { token });
+  }
+
+  function write(name: string, content: string | Uint8Array): string {
+    mkdirSync(dirname(join(folder, name)), { recursive: true });
+    writeFileSync(join(folder, name), content);
+    return name;
+  }
+
+  async function writeSqlite(name: string, sql: string): Promise<string> {
+    const db = await openSqlDatabase();
+    db.exec(`PRAGMA page_size = 1024; VACUUM; ${sql}`);
+    write(name, db.export());
+    db.close();
+    return name;
+  }
+
+  /** Returns the output without the folder's path and the progress. */
+  async function run(name: string, ...words: string[]) {
+    const place = ['--service', SERVICE, '--frontend', cluster.frontends.join()];
+    const ended = await runCommand('import', join(folder, name), ...place, ...words);
+    const said = ended.stderr.replaceAll(join(folder, '/'), '').split('\n');
+    return { ...ended, said: said.filter((line) => line !== '' && !/ \d+ %$/.test(line)) };
+  }
+
+  async function imported(name: string, ...words: string[]) {
+    const ended = await run(name, ...words);
+    expect(ended.status, ended.stderr).to.equal(0);
+    return ended;
+  }
+
+  const rowsOf = async (sql: string) => (await runSql(admin, sql)).rows;
+
+  beforeEach(() => {
+    folder = mkdtempSync(join(tmpdir(), 'hearsay-import-'));
+  });
+
+  afterEach(async () => {
+    await admin.close();
+    await cluster.close();
+    rmSync(folder, { recursive: true });
+  });
+
+  it('adds the missing rows of a folder, and keeps existing rows and their edits', async () => {
+    await start();
+    write('old/People.csv', 'ID,E-Mail,visits,fax\n1,ann@a.org,3,x\n2,bob@a.org,,y\n');
+    write(
+      'old/notes.jsonl.gz',
+      gzipSync('{"id":1,"text":"a"}\n\n{"ID":2,"text":12345678901234567891}'),
+    );
+    write('old/orders.csv', 'id\n1\n');
+    write('old/readme.txt', '');
+    expect((await imported('old', '--dry-run')).stdout).to.contain('people: would add 2 rows');
+    expect(await rowsOf('SELECT * FROM people')).to.deep.equal([]);
+
+    const first = await imported('old');
+    expect(first.said).to.deep.equal([
+      'unused, because the service declares no such table: orders',
+      'unused, because of the format: readme.txt',
+      'old/People.csv lacks boss, so each row gets the default',
+      'old/People.csv has unused columns: "fax"',
+    ]);
+    expect(first.stderr).to.contain('checking old: 100 %').and.to.contain('importing old: 100 %');
+    expect(await rowsOf('SELECT * FROM notes')).to.deep.equal([
+      [1, 'a'],
+      [2, '12345678901234567891'],
+    ]);
+
+    // The file's first row now has another row's address, but is not written.
+    const editor = await connect(cluster.frontends, { user: 'editor' });
+    await editor.update('setEmail', { id: 1, email: 'new@a.org' });
+    await editor.update('setEmail', { id: 2, email: 'ann@a.org' });
+    await editor.close();
+    write('old/People.csv', 'id,email,visits\n1,ann@a.org,3\n2,bob@a.org,\n3,cy@a.org,-4\n');
+    expect((await imported('old')).stdout).to.equal(
+      'people: added 1 row, skipped 2 existing rows\nnotes: added 0 rows, skipped 2 existing rows\n',
+    );
+    expect(await rowsOf('SELECT id, email, visits FROM people ORDER BY id')).to.deep.equal([
+      [1, 'new@a.org', 3],
+      [2, 'ann@a.org', 0],
+      [3, 'cy@a.org', -4],
+    ]);
+  });
+
+  it('names each fault with its place, and writes nothing', async () => {
+    await start();
+    await imported(write('people.csv', 'id,email\n1,ann@a.org\n'));
+    write(
+      'bad/people.csv',
+      'id,email,boss\n3,cy@a.org,1\n3,di@a.org,\n4,ann@a.org,\n5,ed@a.org,9\n6,cy@a.org,\n7,no,\n8,f@a.org,7\nx,g@a.org,\n',
+    );
+    write(
+      'bad/items.jsonl',
+      `{"shop":"a"}\n[1]\n{"shop":"a","id":1,"tags":[12345678901234567891]}\n{"shop":"a","id":2,"name":"\\ud800"}\n` +
+        `{"shop":"a","id":3,"name":"${'x'.repeat(LIMITS.argumentBytes)}"}\n`,
+    );
+    write('bad/notes.csv', 'id,text\n1,right\n2,too,wide\n');
+    write('bad/photos.csv', 'id,photo\n1,\n2,"{""hash"":""00""}"\n');
+    write('bad/stores.csv', 'id,boss\n1,1\n');
+    const { status, said } = await run('bad');
+    expect(status).to.equal(2);
+    const expected = [
+      /^bad\/items.jsonl, line 1: id is missing/,
+      /^bad\/items.jsonl, line 2: must be an object/,
+      /^bad\/items.jsonl, line 3: tags has an integer that a number would round/,
+      /^bad\/items.jsonl, line 4: name .* half a character/,
+      /^bad\/items.jsonl, line 5: the row has .* fits into no update/,
+      /^bad\/notes.csv, line 3: has 3 fields where the header has 2/,
+      /^bad\/people.csv, line 3: line 2 has the same key: id 3$/,
+      /^bad\/people.csv, line 7: email cannot be "no"/,
+      /^bad\/people.csv, line 9: id must be a number, not "x"/,
+      /^bad\/photos.csv, line 3: photo is a file: name the folder of/,
+      /^bad\/stores.csv has no column for manager of stores: .* --map stores.NAME=manager$/,
+      /^bad\/people.csv, line 6: email must be unique, but line 2 also has email "cy@a.org"$/,
+      /^bad\/people.csv, line 4: email must be unique, but another row in the cluster has/,
+      /^bad\/people.csv, line 5: boss 9 refers to no row of people/,
+      /^error INVALID: the import has 14 faults, so nothing was written$/,
+    ];
+    const faults = said.filter((line) => !/gets the default|has unused columns/.test(line));
+    for (const [at, form] of expected.entries()) expect(faults[at]).to.match(form);
+    expect(await rowsOf('SELECT id FROM people UNION ALL SELECT id FROM notes')).to.deep.equal([
+      [1],
+    ]);
+
+    const many = await run(write('notes.csv', `id,text\n${lines(30, () => '1,a')}`));
+    expect(many.said.slice(LIMITS.importFaults, -1)).to.deep.equal(['and 9 further faults']);
+  });
+
+  it('reads the notations of CSV files, and reports what it assumes or a schema converts', async () => {
+    await start();
+    const header = 'shop;id;name;price;is sold;day;code\n';
+    write(
+      'items.csv',
+      `Stock\n${header}a;1; plain ;1.234;ja;03/04/2024;ab\na;2;" kept ";;0;;\n;;;;;;\n`,
+    );
+    const { said } = await run('items.csv');
+    expect(said.join('\n'))
+      .to.contain(
+        'line 3: price is "1.234", which may be 1.234 or 1234: pass --decimal . or --decimal ,\n',
+      )
+      .and.to.contain('pass --dates day-first or --dates month-first\n');
+    const right = await imported('items.csv', '--decimal', ',', '--dates', 'day-first');
+    expect(right.said).to.contain('items.csv, line 3: code is "ab", which its schema makes "AB"');
+    // This program quotes all cells, so empty quotes are no text.
+    await imported(write('items.tsv', '"shop"\t"id"\t"name"\n"a"\t"3"\t""\n'));
+    expect(await rowsOf('SELECT name, price, isSold, day FROM items ORDER BY id')).to.deep.equal([
+      ['plain', 1234, 1, '2024-04-03'],
+      [' kept ', null, 0, null],
+      [null, null, 0, null],
+    ]);
+  });
+
+  it('changes no value without a word', async () => {
+    await start();
+    write('bad/marks.jsonl', '{"name":"a"}');
+    write('bad/marks.csv', 'name,word,numbers\nb,x,[12345678901234567891]\n');
+    expect((await run('bad')).said.slice(-3, -1)).to.deep.equal([
+      'bad/marks.csv, line 2: numbers has an integer that a number would round: put it in quotes',
+      'bad/marks.jsonl, line 1: word is missing, and has no default',
+    ]);
+    const rows = 'a,,In Stock,"{""width"":1,""depth"":2}"\nb,CitÃ©,lost,\nTotal,,gone,\n';
+    const { said } = await imported(write('marks.csv', `name,word,state,size\n${rows}`));
+    expect(said.join('\n'))
+      .to.contain('size is {"width":1,"depth":2}, which its schema makes {"width":1}')
+      .and.to.contain('line 3: word is "CitÃ©", and stays so: if it should be "Cité"')
+      .and.to.contain('line 3: state is "lost", which its schema makes "gone"')
+      .and.to.contain('line 4 of marks.csv looks like a row of totals');
+    expect(await rowsOf("SELECT word, state FROM marks WHERE name = 'a'")).to.deep.equal([
+      ['', 'in-stock'],
+    ]);
+  });
+
+  it('gets the same rows from the ordinary variants of a CSV file', async () => {
+    await start();
+    const variants: ((id: number) => string | Uint8Array)[] = [
+      (id) => `id,shop,name,price\n${id},a,"Möller, A.",1234.5\n`,
+      (id) => `\ufeffID;Shop;Name;Price\r\n${id};a;Möller, A.;1.234,50\r\n\r\n`,
+      (id) => `sep=|\rid|shop|name|price\r${id}|a|Möller, A.|1234,5`,
+      (id) => `"","id","shop","name","price"\n"1","${id}","a","Möller, A.","1,234.5"\n`,
+      (id) => `id, shop, name, price\n${id}, a, "Möller, A.", 1.2345e3\n`,
+      (id) =>
+        Buffer.from(`\ufeffid\tshop\tname\tprice\r\n${id}\ta\tMöller, A.\t1234.5\r\n`, 'utf16le'),
+      (id) => Buffer.from(`id;shop;name;price\n${id}.0;="a";Möller, A.;1 234,5\n`, 'latin1'),
+    ];
+    for (const [id, variant] of variants.entries()) await imported(write('items.csv', variant(id)));
+    expect(await rowsOf('SELECT id, shop, name, price FROM items')).to.deep.equal(
+      variants.map((_, id) => [id, 'a', 'Möller, A.', 1234.5]),
+    );
+  });
+
+  it("takes SQLite's values exactly, under other names and with a key from rowid", async () => {
+    await start();
+    const file = await writeSqlite(
+      'old.db',
+      `CREATE TABLE article (shop, no, id, name, price, is_sold, day, picture, PRIMARY KEY (shop, no)) WITHOUT ROWID;
+       INSERT INTO article VALUES ('a', 1, 9, ' é ', 0.1 + 0.2, 1, '2024-01-02', x'00ff'), (7, 2, 9, 9007199254740993, 3, 0, NULL, NULL);
+       CREATE TABLE Notes (text); INSERT INTO notes (rowid, text) VALUES (5, ''), (8, 'b');
+       CREATE TABLE people (id, email); CREATE VIEW staff AS SELECT 1;`,
+    );
+    const wrong = await run(file, '--map', 'article=items,article.no=id,rowid=id,nmae=name');
+    expect(wrong.said).to.contain(
+      '--map nmae=name matches no table and no column: check both names',
+    );
+    const { stdout } = await imported(file, '--map', 'article=items,article.no=id,rowid=id');
+    expect(stdout.match(/^\w+: added \d/gm)).to.deep.equal([
+      'notes: added 2',
+      'items: added 2',
+      'people: added 0',
+    ]);
+    expect(
+      await rowsOf('SELECT shop, id, name, price, isSold, day, picture FROM items'),
+    ).to.deep.equal([
+      ['7', 2, '9007199254740993', 3, 0, null, null],
+      ['a', 1, ' é ', 0.1 + 0.2, 1, '2024-01-02', 'AP8='],
+    ]);
+    expect(await rowsOf('SELECT * FROM notes')).to.deep.equal([
+      [5, ''],
+      [8, 'b'],
+    ]);
+
+    await writeSqlite(
+      'blob.db',
+      "CREATE TABLE notes (id, text); INSERT INTO notes VALUES (1, x'00')",
+    );
+    expect((await run('blob.db')).said[0]).to.equal(
+      'blob.db, table notes, row 1: text is a BLOB: declare it as z.base64() or z.hex()',
+    );
+    write('blob.db-wal', 'changes');
+    expect((await run('blob.db')).said[0]).to.contain('is incomplete without');
+  });
+
+  it('sends parents first, keeps a cycle in one update, and refuses a cycle that fits into none', async () => {
+    await start();
+    const count = 2 * LIMITS.importRows + 1;
+    write(
+      'all/people.csv',
+      `id,email,boss\n${lines(count, (id) => `${id},${id}@a.org,${Math.min(id + 1, count)}`)}`,
+    );
+    write('all/staff.csv', `id,store\n${lines(count, (id) => `${id},${1 + (id % 400)}`)}`);
+    write('all/stores.csv', `id,manager\n${lines(400, (id) => `${id},${399 + id}`)}`);
+    await imported('all');
+    const counts = ['people', 'staff', 'stores'].map((table) => `(SELECT count(*) FROM ${table})`);
+    expect(await rowsOf(`SELECT ${counts.join()}`)).to.deep.equal([[count, count, 400]]);
+
+    const ring = lines(3000, (at) => `${-at},${-at}@a.org,${-1 - (at % 3000)}`);
+    const { said } = await run(write('ring.csv', `id,email,boss\n${ring}`), '--table', 'people');
+    expect(said.at(-2)).to.contain('3000 rows refer to each other in a cycle');
+  });
+
+  it('fits long values and large JSON into its updates', async () => {
+    await start();
+    const row = (id: number) =>
+      JSON.stringify({ shop: 'a', id, name: '€'.repeat(id * 1000), tags: Array(1000).fill('"\\') });
+    await imported(write('items.jsonl', lines(40, row)));
+    expect(await rowsOf('SELECT count(*), max(length(name)) FROM items')).to.deep.equal([
+      [40, 40_000],
+    ]);
+  });
+
+  it('counts nothing twice if two imports race through a failover', async () => {
+    await start({ replicas: 3 });
+    write('items.csv', `shop,id,views\n${lines(3000, (id) => `a,${id},2`)}`);
+    const both = Promise.all([imported('items.csv'), imported('items.csv')]);
+    while ((await rowsOf('SELECT 1 FROM items LIMIT 1')).length === 0);
+    const { members } = await admin.status();
+    await cluster.kill(members.find(({ role }) => role === 'primary')?.name ?? 'no primary');
+    const added = (await both).map(({ stdout }) => Number(/added (\d+)/.exec(stdout)?.[1]));
+    expect((added[0] ?? 0) + (added[1] ?? 0)).to.equal(3000);
+    expect(await rowsOf('SELECT count(*), sum(views) FROM items')).to.deep.equal([[3000, 6000]]);
+  });
+
+  it('is for administrators only, and is listed nowhere', async () => {
+    const keyFile = join(folder, write('token.key', drawSecret()));
+    const token = await createToken({ user: 'eve', role: 'admin', keyFile });
+    await start({ tokenKey: keyFile }, token);
+    write('notes.csv', 'id,text\n1,a\n');
+    const refused = await run(
+      'notes.csv',
+      '--token',
+      await createToken({ user: 'admin', keyFile }),
+    );
+    expect(refused.said).to.have.length(1);
+    expect(refused.said[0]).to.contain('UNAUTHORIZED: an import needs a token with the role admin');
+    await imported('notes.csv', '--token', token);
+    expect(admin.operations.map(({ name }) => name)).to.deep.equal(['setEmail']);
+    expect(await failureOf(admin.update('other'))).not.to.contain(IMPORT.name);
+  });
+
+  it('without tokens, is refused for another user and for a page of another origin', async () => {
+    await start();
+    const refused = await run(write('notes.csv', 'id,text\n1,a\n'), '--user', 'ann');
+    expect(refused.said[0]).to.contain('UNAUTHORIZED: !import is for the administrator only');
+    const request = {
+      kind: 'client-update',
+      operation: IMPORT.name,
+      user: 'admin',
+    } as ClientRequest;
+    const fromPage = () =>
+      new RequestCheck(firm, 'admin').operationOf(request, { visitor: null, isCrossOrigin: true });
+    expect(fromPage).to.throw('an import needs a token');
+  });
+
+  it('shows in the change feed', async () => {
+    await start({ keepHistoryMs: 3_600_000 });
+    await imported(write('notes.csv', 'id,text\n1,a\n'));
+    const feed = [];
+    for await (const { operation, args } of admin.changes()) feed.push([operation, args]);
+    expect(feed).to.deep.equal([
+      [IMPORT.name, { tables: [] }],
+      [IMPORT.name, { tables: [{ name: 'notes', rows: [{ id: 1, text: 'a' }] }] }],
+    ]);
+  });
+
+  it('checks the rows again at the primary', async () => {
+    await start();
+    const send = (name: string, ...rows: unknown[]) =>
+      admin.update(IMPORT.name, { tables: [{ name, rows }] });
+    expect(await failureOf(send('notes', { id: 1, text: 2 }))).to.match(/^REFUSED notes.text/);
+    expect(await failureOf(send('notes', 1))).to.match(/^REFUSED a row must be an object/);
+    expect(await failureOf(send('other'))).to.match(/^REFUSED .* no table "other"/);
+    expect(await failureOf(send('staff', { id: 1, store: 1 }))).to.match(/^REFUSED .*stores/);
+    const row = { shop: 'a', id: 1, views: 5 };
+    expect((await send('items', row, row)).result).to.deep.equal({ added: [1] });
+    expect((await send('items', row)).result).to.deep.equal({ added: [0] });
+    expect(await rowsOf('SELECT views FROM items')).to.deep.equal([[5]]);
+  });
+});

@@ -1,0 +1,132 @@
+/** Draws a service with random tables, and rows for them, from a seed. */
+
+import fc from 'fast-check';
+import { z } from 'zod';
+import { defineService, type Service } from '../../src/index.js';
+
+type Row = Record<string, unknown>;
+type Kind = readonly [schema: z.ZodType, values: fc.Arbitrary<unknown>];
+
+/** What a reader of CSV might trim, repair or misread. */
+const TRAPS = [
+  ...[
+    '',
+    ' ',
+    ' a ',
+    '007',
+    '1,5',
+    '1.234',
+    'NULL',
+    '\\N',
+    '=1',
+    '="x"',
+    '-',
+    "'1",
+    'sep=;',
+    '```',
+  ],
+  ...[
+    'a\r\nb',
+    '\n',
+    '\r',
+    '\t',
+    '"',
+    '\\"x',
+    'C:\\',
+    ';',
+    '|',
+    'CitÃ©',
+    'e\u0301',
+    '\u00a0',
+    '\ufeff',
+  ],
+];
+
+const text = fc.oneof(
+  fc.constantFrom(...TRAPS),
+  fc.array(fc.constantFrom(...TRAPS, 'a'), { maxLength: 4 }).map((parts) => parts.join('')),
+  fc.string({ unit: 'grapheme' }),
+);
+const real = fc.oneof(
+  fc.constantFrom(1.234, -12.345, 1e21, 1e17, 1.5e-7),
+  fc.double({ noNaN: true, noDefaultInfinity: true }).map((value) => value + 0),
+);
+
+const KEYS: readonly Kind[] = [
+  [z.string(), text],
+  [z.int(), fc.maxSafeInteger()],
+  [z.boolean(), fc.boolean()],
+  [z.enum(['null', 'a b', 'A B', '1']), fc.constantFrom('null', 'a b', 'A B', '1')],
+];
+
+const VALUES: readonly Kind[] = [
+  ...KEYS,
+  [z.number(), real],
+  [z.number(), fc.constantFrom(1.234, 5.678)],
+  [z.iso.date(), fc.constantFrom('2024-03-04', '1999-12-31')],
+  [z.iso.datetime({ offset: true }), fc.constantFrom('2024-03-04T01:02:03+01:00')],
+  [z.array(z.string()), fc.array(text, { maxLength: 2 })],
+  [z.json(), fc.oneof(text, real, fc.boolean(), fc.record({ a: text }, { noNullPrototype: true }))],
+];
+
+const column = fc.constantFrom(...VALUES).chain(([schema, values]) =>
+  fc.oneof(
+    fc.constant<Kind>([schema, values]),
+    fc.constant<Kind>([schema.nullable(), fc.option(values)]),
+    fc.constant<Kind>([schema.optional(), fc.option(values, { nil: undefined })]),
+    values.map((fallback): Kind => [schema.nullable().default(fallback), fc.option(values)]),
+  ),
+);
+
+const named = <Value>(prefix: string, values: readonly Value[]): Record<string, Value> =>
+  Object.fromEntries(values.map((value, at) => [`${prefix}${at}`, value]));
+
+const schemasOf = (kinds: readonly Kind[]) => kinds.map(([schema]) => schema);
+
+const table = fc
+  .record({
+    key: fc.array(fc.constantFrom(...KEYS), { minLength: 1, maxLength: 2 }),
+    columns: fc.array(column, { maxLength: 5 }),
+    counters: fc.constantFrom([], ['count']),
+    ordering: fc.constantFrom('causal', 'forced'),
+  })
+  .chain(({ key, columns, counters, ordering }) => {
+    const all = { ...named('key', key), ...named('column', columns) };
+    const row = fc.record<Row>({
+      ...Object.fromEntries(Object.entries(all).map(([name, [, values]]) => [name, values])),
+      ...Object.fromEntries(counters.map((name) => [name, fc.integer()])),
+    });
+    const selector = (each: Row) => JSON.stringify(key.map((_, at) => each[`key${at}`]));
+    return fc.record({
+      definition: fc.constant({
+        ...{ key: named('key', schemasOf(key)), columns: named('column', schemasOf(columns)) },
+        ...{ counters, ordering },
+      }),
+      rows: fc.uniqueArray(row, { selector, maxLength: 20, size: 'max' }),
+    });
+  });
+
+const TABLES = 25;
+
+export function randomTables(seed: number): { service: Service; rows: Record<string, Row[]> } {
+  const drawn = fc.sample(table, { seed, numRuns: TABLES, unbiased: true });
+  const service = defineService({
+    name: 'random',
+    tables: named(
+      'table',
+      drawn.map(({ definition }) => definition),
+    ),
+    queries: {},
+    updates: {
+      fill: {
+        ordering: 'forced',
+        args: z.object({ name: z.string(), rows: z.array(z.record(z.string(), z.unknown())) }),
+        apply(db, { name, rows }) {
+          for (const row of rows) db.put(name, row);
+        },
+      },
+    },
+  });
+  const rows = drawn.map((each) => JSON.parse(JSON.stringify(each.rows)) as Row[]);
+  return { service, rows: named('table', rows) };
+}
