@@ -40,12 +40,12 @@ const MAY_IMPORT = {
   frontend: CORE,
 
   'platform/ports': 'type:base type:timestamp type:log type:wire',
-  'platform/runtime': `${FORMATS} platform/ports jsonc-parser nanoid`,
+  'platform/runtime': `${FORMATS} platform/ports lossless-json nanoid`,
   'platform/observe': `${CORE} platform/ports`,
   platform: `${FORMATS} node ws https-proxy-agent jose zod classic-level`,
 
   // The engine gives each seed `source.records`, so this part of imports has no I/O, and lies below the engine.
-  'imports/cells': 'base platform/ports zod',
+  'imports/cells': 'base platform/ports zod lossless-json',
 
   'engine/environment': engine(''),
   // The compiler loads only if two machines round differently.

@@ -21,7 +21,8 @@ export type {
   SqlValue,
   StateDatabase,
 } from './platform/ports/database.js';
-export type { RecordOptions, SeedSource } from './imports/cells/records.js';
+export type { SeedSource } from './imports/cells/records.js';
+export type { RecordOptions } from './platform/ports/source.js';
 export type { Source, SourceRow } from './platform/ports/source.js';
 export type { QueryLimits, ServiceLimits } from './base/service-limits.js';
 export type { Claims } from './base/claims.js';

@@ -54,8 +54,8 @@ export const LIMITS = {
   importRows: 500,
   /** The faults that an import names. Beyond: it counts them. */
   importFaults: 20,
-  /** The unused columns that an import names for one file. Beyond: omitted. */
-  importUnusedColumns: 100,
+  /** One row of an imported text file. Beyond: the import is refused. */
+  importRowBytes: 16 * 1024 * 1024,
   /**
    * Names, keywords and operators in its statement. Each can take 200 bytes of SQLite's stack, whose overflow at 512
    * KiB is silent. Beyond: TOO_LARGE.

@@ -27,17 +27,15 @@ const text = fc
 
 /** Texts of a file with these two in each row, as an import reads them. */
 function imported(rows: readonly (readonly [string, string])[]): string[][] {
-  const file = [['name', 'words'], ...rows].map((row) => csvLine(row, true)).join('');
+  const file = [['name', 'words'], ...rows].map((row) => csvLine(row)).join('');
   const source: Source = {
     label: 'here',
     has: () => true,
     rows: (name, isHeader, options) =>
-      tableRows(
-        [Buffer.from(file)],
-        { file: name, label: 'here', notice: () => {} },
-        isHeader,
-        options,
-      ),
+      tableRows([Buffer.from(file)], { file: name, label: 'here', notice: () => {} }, isHeader, {
+        ...options,
+        quotes: 'double',
+      }),
   };
   const table = new CsvTable(source, 'table.csv', ['name', 'words']);
   const asItIs = (field: string): string => field;
@@ -57,10 +55,17 @@ describe('text in a CSV file', () => {
         fc.array(fc.array(value, { minLength: width, maxLength: width }), { minLength: 1 }),
       );
     fc.assert(
-      fc.property(tables, fc.boolean(), (rows, forImport) => {
+      fc.property(tables, (rows) => {
         const written = [['a', 'b', 'c'].slice(0, rows[0]?.length), ...rows];
-        const file = Buffer.from(written.map((row) => csvLine(row, forImport)).join(''));
-        const read = [...tableRows([file], name, undefined, { nulls: true })];
+        const file = Buffer.from(written.map((row) => csvLine(row)).join(''));
+        const read = [
+          ...tableRows([file], name, undefined, {
+            nulls: true,
+            quotes: 'double',
+            totals: 'keep',
+            header: 1,
+          }),
+        ];
         expect(read.map(({ fields }) => fields)).to.deep.equal(
           written.map((row) => row.map((cell) => cell ?? '')),
         );
@@ -70,9 +75,9 @@ describe('text in a CSV file', () => {
   });
 
   it('reaches a seed as a formula if no export writes it, or on request', () => {
-    const file = Buffer.from('"=""007""","=""+44"""');
+    const file = Buffer.from('a,b\n"=""007""","=""+44"""');
     const fieldsOf = (keepFormulas: boolean) =>
-      [...tableRows([file], name, undefined, { keepFormulas })][0]?.fields;
+      [...tableRows([file], name, undefined, { keepFormulas })][1]?.fields;
     expect(fieldsOf(false)).to.deep.equal(['="007"', '+44']);
     expect(fieldsOf(true)).to.deep.equal(['="007"', '="+44"']);
   });
@@ -85,7 +90,7 @@ describe('text in a CSV file', () => {
     expect(csvLine([-1, 0.5, null, 'a-b', 'a,b'])).to.equal('-1,0.5,,a-b,"a,b"\r\n');
   });
 
-  it('is a formula only if a spreadsheet would run it, unless an import must read it back', () => {
+  it('is a formula only if a spreadsheet would run it', () => {
     const cells = ['Vraiment\u00a0?', 'e\u0301te\u0301', 'CitÃ©'];
     expect(csvLine(cells)).to.equal(`${cells.map((cell) => `"${cell}"`).join()}\r\n`);
   });

@@ -93,15 +93,19 @@ describe('hearsay import into a running cluster', () => {
     );
     write('old/orders.csv', 'id\n1\n');
     write('old/readme.txt', '');
-    expect((await imported('old', '--dry-run')).stdout).to.contain('people: would add 2 rows');
+    expect((await run('old')).said).to.contain(
+      `old/People.csv, line 2: the column "fax" has a value, but fills no field: to keep it, pass --map 'fax=NAME' with one of boss; to leave it out, pass --ignore fax`,
+    );
+    expect((await imported('old', '--dry-run', '--ignore', 'fax')).stdout).to.contain(
+      'people: would add 2 rows',
+    );
     expect(await rowsOf('SELECT * FROM people')).to.deep.equal([]);
 
-    const first = await imported('old');
+    const first = await imported('old', '--ignore', 'people.fax');
     expect(first.said).to.deep.equal([
       'unused, because the service declares no such table: orders',
       'unused, because of the format: readme.txt',
-      'old/People.csv lacks boss, so each row gets the default',
-      'old/People.csv has unused columns: "fax"',
+      'old/People.csv lacks boss, so each new row gets the default',
     ]);
     expect(first.stderr).to.contain('checking old: 100 %').and.to.contain('importing old: 100 %');
     expect(await rowsOf('SELECT * FROM notes')).to.deep.equal([
@@ -145,7 +149,7 @@ describe('hearsay import into a running cluster', () => {
     const expected = [
       /^bad\/items.jsonl, line 1: id is missing/,
       /^bad\/items.jsonl, line 2: must be an object/,
-      /^bad\/items.jsonl, line 3: tags has an integer that a number would round/,
+      /^bad\/items.jsonl, line 3: tags has 12345678901234567891, which a number would round/,
       /^bad\/items.jsonl, line 4: name .* half a character/,
       /^bad\/items.jsonl, line 5: the row has .* fits into no update/,
       /^bad\/notes.csv, line 3: has 3 fields where the header has 2/,
@@ -159,7 +163,7 @@ describe('hearsay import into a running cluster', () => {
       /^bad\/people.csv, line 5: boss 9 refers to no row of people/,
       /^error INVALID: the import has 14 faults, so nothing was written$/,
     ];
-    const faults = said.filter((line) => !/gets the default|has unused columns/.test(line));
+    const faults = said.filter((line) => !/gets the default/.test(line));
     for (const [at, form] of expected.entries()) expect(faults[at]).to.match(form);
     expect(await rowsOf('SELECT id FROM people UNION ALL SELECT id FROM notes')).to.deep.equal([
       [1],
@@ -187,7 +191,7 @@ describe('hearsay import into a running cluster', () => {
     // This program quotes all cells, so empty quotes are no text.
     await imported(write('items.tsv', '"shop"\t"id"\t"name"\n"a"\t"3"\t""\n'));
     expect(await rowsOf('SELECT name, price, isSold, day FROM items ORDER BY id')).to.deep.equal([
-      ['plain', 1234, 1, '2024-04-03'],
+      [' plain ', 1234, 1, '2024-04-03'],
       [' kept ', null, 0, null],
       [null, null, 0, null],
     ]);
@@ -198,16 +202,14 @@ describe('hearsay import into a running cluster', () => {
     write('bad/marks.jsonl', '{"name":"a"}');
     write('bad/marks.csv', 'name,word,numbers\nb,x,[12345678901234567891]\n');
     expect((await run('bad')).said.slice(-3, -1)).to.deep.equal([
-      'bad/marks.csv, line 2: numbers has an integer that a number would round: put it in quotes',
+      'bad/marks.csv, line 2: numbers has 12345678901234567891, which a number would round: store it as text',
       'bad/marks.jsonl, line 1: word is missing, and has no default',
     ]);
-    const rows = 'a,,In Stock,"{""width"":1,""depth"":2}"\nb,CitÃ©,lost,\nTotal,,gone,\n';
+    const rows = 'a,,In Stock,"{""width"":1,""depth"":2}"\nb,CitÃ©,lost,\n';
     const { said } = await imported(write('marks.csv', `name,word,state,size\n${rows}`));
     expect(said.join('\n'))
       .to.contain('size is {"width":1,"depth":2}, which its schema makes {"width":1}')
-      .and.to.contain('line 3: word is "CitÃ©", and stays so: if it should be "Cité"')
-      .and.to.contain('line 3: state is "lost", which its schema makes "gone"')
-      .and.to.contain('line 4 of marks.csv looks like a row of totals');
+      .and.to.contain('line 3: state is "lost", which its schema makes "gone"');
     expect(await rowsOf("SELECT word, state FROM marks WHERE name = 'a'")).to.deep.equal([
       ['', 'in-stock'],
     ]);
@@ -223,7 +225,7 @@ describe('hearsay import into a running cluster', () => {
       (id) => `id, shop, name, price\n${id}, a, "Möller, A.", 1.2345e3\n`,
       (id) =>
         Buffer.from(`\ufeffid\tshop\tname\tprice\r\n${id}\ta\tMöller, A.\t1234.5\r\n`, 'utf16le'),
-      (id) => Buffer.from(`id;shop;name;price\n${id}.0;="a";Möller, A.;1 234,5\n`, 'latin1'),
+      (id) => Buffer.from(`id;shop;name;price\n${id}.0;"=""a""";Möller, A.;1 234,5\n`),
     ];
     for (const [id, variant] of variants.entries()) await imported(write('items.csv', variant(id)));
     expect(await rowsOf('SELECT id, shop, name, price FROM items')).to.deep.equal(
@@ -240,11 +242,23 @@ describe('hearsay import into a running cluster', () => {
        CREATE TABLE Notes (text); INSERT INTO notes (rowid, text) VALUES (5, ''), (8, 'b');
        CREATE TABLE people (id, email); CREATE VIEW staff AS SELECT 1;`,
     );
-    const wrong = await run(file, '--map', 'article=items,article.no=id,rowid=id,nmae=name');
+    const wrong = await run(
+      file,
+      '--map',
+      'article=items,article.no=id,rowid=id,nmae=name',
+      '--ignore',
+      '*',
+    );
     expect(wrong.said).to.contain(
       '--map nmae=name matches no table and no column: check both names',
     );
-    const { stdout } = await imported(file, '--map', 'article=items,article.no=id,rowid=id');
+    const { stdout } = await imported(
+      file,
+      '--map',
+      'article=items,article.no=id,rowid=id',
+      '--ignore',
+      'article.id',
+    );
     expect(stdout.match(/^\w+: added \d/gm)).to.deep.equal([
       'notes: added 2',
       'items: added 2',

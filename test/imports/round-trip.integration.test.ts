@@ -65,7 +65,21 @@ describe('an import of an export', () => {
 
       for (const format of ['sqlite', 'csv', 'jsonl']) {
         const copy = await inCluster(service, async (client, frontends) => {
-          await succeed('import', pathOf(format), '--service', pathOf('mjs'), ...frontends);
+          await succeed(
+            'import',
+            pathOf(format),
+            '--service',
+            pathOf('mjs'),
+            '--decimal',
+            '.',
+            '--quotes',
+            'double',
+            '--null',
+            'nothing',
+            '--totals',
+            'keep',
+            ...frontends,
+          );
           return stateOf(client);
         });
         expect(copy, format).to.deep.equal(original);

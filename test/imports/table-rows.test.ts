@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
 import { HearsayError } from '../../src/base/errors.js';
-import type { IsHeader } from '../../src/platform/ports/source.js';
+import type { IsHeader, RowOptions } from '../../src/platform/ports/source.js';
 import { tableRows } from '../../src/imports/formats/table-rows.js';
 
 describe('rows of a table', () => {
@@ -10,10 +10,10 @@ describe('rows of a table', () => {
     content: string | Uint8Array,
     isHeader?: IsHeader,
     size = 7,
-    notice?: (sentence: string) => void,
+    options: RowOptions = {},
   ): [number, ...string[]][] {
-    const name = { label: 'the folder', file: 'data.csv', notice };
-    const rows = tableRows(chunksOf(Buffer.from(content), size), name, isHeader);
+    const name = { label: 'the folder', file: 'data.csv' };
+    const rows = tableRows(chunksOf(Buffer.from(content), size), name, isHeader, options);
     return Array.from(rows, ({ line, fields }) => [line, ...fields]);
   }
 
@@ -41,27 +41,11 @@ describe('rows of a table', () => {
     (fields) =>
       names.every((name) => fields.includes(name));
 
-  it('reports rows of bare separators once, unless the caller decides about them', () => {
-    for (const [skipEmpty, lines, reported] of [
-      [undefined, [1, 2, 3, 4], [true]],
-      [false, [1, 2, 3, 4], []],
-      [true, [1, 3], []],
-    ] as const) {
-      const notices: string[] = [];
-      const name = {
-        label: 'the folder',
-        file: 'data.csv',
-        notice: (line: string) => notices.push(line),
-      };
-      const rows = tableRows(
-        [Buffer.from('a,b\n,\n,1\n ,\n')],
-        name,
-        undefined,
-        skipEmpty === undefined ? {} : { skipEmpty },
-      );
-      expect(Array.from(rows, ({ line }) => line)).to.deep.equal(lines);
-      expect(notices.map((line) => line.includes('empty row at line 2'))).to.deep.equal(reported);
-    }
+  it('skips rows of bare separators, unless the caller wants them', () => {
+    const linesWith = (options: RowOptions) =>
+      read('a,b\n,\n,1\n ,\n', undefined, 7, options).map(([line]) => line);
+    expect(linesWith({})).to.deep.equal([1, 3]);
+    expect(linesWith({ skipEmpty: false })).to.deep.equal([1, 2, 3, 4]);
   });
 
   it('reads quotes, commas, doubled quotes and UTF-8', () => {
@@ -84,17 +68,19 @@ describe('rows of a table', () => {
     ]);
   });
 
-  it('takes UTF-16, with a byte order mark and without', () => {
+  it('takes UTF-16, with a byte order mark or an option', () => {
     const text = 'id,title\r\n1,"Cité, 100 €"\r\n';
     const expected = [
       [1, 'id', 'title'],
       [2, '1', 'Cité, 100 €'],
     ];
-    for (const start of ['\ufeff', '']) {
-      const littleEndian = Buffer.from(start + text, 'utf16le');
-      expect(read(littleEndian)).to.deep.equal(expected);
-      expect(read(Buffer.from(littleEndian).swap16())).to.deep.equal(expected);
-    }
+    const marked = Buffer.from(`\ufeff${text}`, 'utf16le');
+    expect(read(marked, undefined, 7, { encoding: 'latin1' })).to.deep.equal(expected);
+    expect(read(Buffer.from(marked).swap16())).to.deep.equal(expected);
+    expect(read(marked.subarray(2), undefined, 7, { encoding: 'utf-16le' })).to.deep.equal(
+      expected,
+    );
+    expectInvalid(() => read(Buffer.from('a,b\n', 'utf16le')), 'zero bytes', '--encoding utf-16le');
   });
 
   it('keeps line breaks in quotes, and counts lines right after them', () => {
@@ -131,46 +117,101 @@ describe('rows of a table', () => {
     ]);
   });
 
-  /** A file, its rows with `/` between the fields, and the words of its only notice. */
-  const GUESSES: readonly (readonly [string, string, string?])[] = [
+  const shown = (text: string, options?: RowOptions, isHeader?: IsHeader): string =>
+    read(text, isHeader, 7, options)
+      .map(([, ...fields]) => fields.join('/'))
+      .join(' ');
+
+  /** A file, and its rows with `/` between the fields. */
+  const CLEAR: readonly (readonly [string, string])[] = [
     ['Item;Price (EUR, net)\r\nBread;2,20\r\n', 'Item/Price (EUR, net) Bread/2,20'],
     ['Item;Price,net\nBread;2,20\nTea;2\n', 'Item/Price,net Bread/2,20 Tea/2'],
     ['Item\tPrice [EUR, net]\nBread\t2,20\n', 'Item/Price [EUR, net] Bread/2,20'],
     ['id,size (w;h)\n1,2;3\n', 'id/size (w;h) 1/2;3'],
-    ['id,\tname\n1,\tx\n', 'id/\tname 1/\tx'],
-    ['name, size;unit\nTea, 3;kg\n', 'name/ size;unit Tea/ 3;kg', 'was split at ",", but ";"'],
+    ['id,\tname\n1,\tx\n', 'id/name 1/x'],
+    ['id , name\n1  , "x, y"\n', 'id/name 1/x, y'],
+    ['id,name\n 1, x \n', 'id/name  1/ x '],
     ['Name, first;Town\nRoe, Ann;Bonn\nDoe;Ulm\n', 'Name, first/Town Roe, Ann/Bonn Doe/Ulm'],
-    ['id,w;h\n1,2;3\n', 'id/w;h 1/2;3', 'add the first line "sep=;"'],
-    ['id, w|h\n1, 2|3\n', 'id/ w|h 1/ 2|3', 'but "|" fits'],
     ['sep=;\nid,w;h\n1,2;3\n', 'id,w/h 1,2/3'],
-    ['Price\n2,20\n1,50\n', 'Price 2,20 1,50', 'decimal commas'],
-    ['n\n0,5\n1,7\n2,9\n', '/n 0/5 1/7 2/9', 'one field more'],
-    ['Price (EUR, net)\n2,20\n3\n', 'Price (EUR, net) 2,20 3', 'decimal commas'],
-    ['name,price\nBread,2,20\nTea,1,50\n', '/name/price Bread/2/20 Tea/1/50', 'one field more'],
-    ['x\n1,5\n2,7\n', '/x 1/5 2/7', 'one field more'],
-    ['"x"\n"1",5\n"2",7\n', '/x 1/5 2/7'],
-    [
-      '"Prices"\n"name","price"\n"Tea","2"\n',
-      '/Prices name/price Tea/2',
-      'if that line is a title',
-    ],
-    ['Prices;\nname;price\nTea;2\n', 'Prices/ name/price Tea/2', 'if that line is a title'],
-    ['Prices;\nMay;\nname;price\n', 'Prices/ May/ name/price', 'if that line is a title'],
-    ['Prices\nname;price\nTea;2\n', 'Prices name;price Tea;2', 'if that line is a title'],
     ['a\tb\nPizza 12" thin\t9\nDisc 5"\t1\n', 'a/b Pizza 12" thin/9 Disc 5"/1'],
-    ['a,b\nPizza 12",9\n"x, ""y""",1\n', 'a/b Pizza 12"/9 x, "y"/1'],
-    ['a\tb\n"Great" pizza\t{"k":"x\\"y"}\n', 'a/b "Great" pizza/{"k":"x\\"y"}'],
-    ['a\tb\n12"\t9\n"Heroes"\t1\n', 'a/b 12"/9 Heroes/1', 'read it with source.plainRows'],
+    ['a,b\n1,"C:\\"\n', 'a/b 1/C:\\'],
+    ['a,n\nx,1\ny,2\nz,3\n', 'a/n x/1 y/2 z/3'],
+    ['a,n\nx,1\ntotal,7\nz,3\n', 'a/n x/1 total/7 z/3'],
   ];
-  for (const [text, rows, notice] of GUESSES) {
-    it(`reads ${JSON.stringify(text)} ${notice === undefined ? 'without' : 'with'} a notice`, () => {
-      const notices: string[] = [];
-      const found = read(text, undefined, 7, (sentence) => notices.push(sentence));
-      expect(found.map(([, ...fields]) => fields.join('/')).join(' ')).to.equal(rows);
-      expect(notices).to.have.length(notice === undefined ? 0 : 1);
-      expect(notices.join()).to.include(notice ?? '');
+  for (const [text, rows] of CLEAR)
+    it(`reads ${JSON.stringify(text)}`, () => void expect(shown(text)).to.equal(rows));
+
+  /** A file, the words of its refusal, an option that decides, and the rows. */
+  const AMBIGUOUS: readonly (readonly [string, string, RowOptions, string])[] = [
+    ['id,w;h\n1,2;3\n', 'line 1: may have the separator', { separator: ';' }, 'id,w/h 1,2/3'],
+    ['Price\n2,20\n1,50\n', 'line 2: has 2 fields', { separator: ';' }, 'Price 2,20 1,50'],
+    ['Prices;\nname;price\nTea;2\n', 'may be a title', { header: 2 }, 'name/price Tea/2'],
+    ['Prices\nname;price\nTea;2\n', 'may be a title', { header: 2 }, 'name/price Tea/2'],
+    ['a,b\nx,y\na,b\n', 'line 3: repeats the header', { header: 1 }, 'a/b x/y a/b'],
+    [
+      'a,b\nPizza 12",9\n"x, ""y' + '""' + '",1\n',
+      'line 2: a cell has a quote',
+      { quotes: 'double' },
+      'a/b Pizza 12"/9 x, "y"/1',
+    ],
+    [
+      'a\tb\n12"\t9\n"Heroes"\t1\n',
+      'line 2: a cell has a quote',
+      { quotes: 'none' },
+      'a/b 12"/9 "Heroes"/1',
+    ],
+    [
+      'a\tb\n"Great" pizza\t1\n',
+      'line 2: a quote closes',
+      { quotes: 'none' },
+      'a/b "Great" pizza/1',
+    ],
+    [
+      'a\tb\nSaw\t"\nAxe\t"\n',
+      'line 2: a quote joins 2 lines',
+      { quotes: 'none' },
+      'a/b Saw/" Axe/"',
+    ],
+    ['a,b\n1,"11\\"01"\n', 'line 2: a quote closes', { quotes: 'backslash' }, 'a/b 1/11"01'],
+    [
+      'a,n\nx,4\ny,5\nTotal,9\n',
+      'line 4: looks like a row of totals',
+      { totals: 'skip' },
+      'a/n x/4 y/5',
+    ],
+    ['a;n\nx;4,5\ny;5\n;9,5\n', 'line 4: looks like', { totals: 'skip' }, 'a/n x/4,5 y/5'],
+    [
+      'a,n\nx,4\ny,5\nSubtotal,9\nz,1\n',
+      'line 4: looks like',
+      { totals: 'skip' },
+      'a/n x/4 y/5 z/1',
+    ],
+    [
+      'a,n\nx,1\ny,2\nz,3\nRazem,6\n',
+      'line 5: looks like',
+      { totals: 'keep' },
+      'a/n x/1 y/2 z/3 Razem/6',
+    ],
+  ];
+  for (const [text, cause, options, rows] of AMBIGUOUS) {
+    it(`refuses ${JSON.stringify(text)} without ${JSON.stringify(options)}`, () => {
+      const [[option, value] = []] = Object.entries(options);
+      expectInvalid(
+        () => read(text),
+        cause,
+        `--${option} `,
+        `{ ${option}: ${JSON.stringify(value).replaceAll('"', "'")} }`,
+      );
+      expect(shown(text, options)).to.equal(rows);
     });
   }
+
+  it('refuses rows above the header, and rows that are wider than the header', () => {
+    const [text, isHeader] = ['Apples,A1\nname,shelf\nRice,D1\n', named('name', 'shelf')];
+    expectInvalid(() => read(text, isHeader), 'line 1: stands above the header', '--header 2');
+    expect(shown(text, { header: 2 }, isHeader)).to.equal('name/shelf Rice/D1');
+    expectInvalid(() => read('name,price\nBread,2,20\nTea,1,50\n'), 'line 2: has 3 fields');
+  });
 
   it('chooses the separator by the rows if a header is recognised with several', () => {
     const isHeader: IsHeader = ([first = '']) => first.startsWith('Item');
@@ -181,30 +222,20 @@ describe('rows of a table', () => {
     ]);
   });
 
-  it('keeps rows apart after an inch mark, in every piece of a long file', () => {
-    const rows = read(`a,b\n${'12" pizza,"x\ny"\n'.repeat(10_001)}`, undefined, 4096);
-    expect(rows).to.have.length(10_002);
-    expect(rows.at(-1)).to.deep.equal([20_002, '12" pizza', 'x\ny']);
-  });
-
-  it('takes blanks around quotes, and keeps them around other values', () => {
-    expect(read('a, b\n "1, ""x""" , "2" \n" 3 ", 4\n')).to.deep.equal([
-      [1, 'a', ' b'],
-      [2, '1, "x"', '2'],
-      [3, ' 3 ', ' 4'],
-    ]);
-  });
-
-  it('reads what R writes: names of rows, and backslashes before quotes', () => {
-    const text = '"id" "title"\n"1" 1 "11\'09\\"01"\n"2" 2 "5\\" disc"\n\n';
-    expect(read(text, named('id', 'title'))).to.deep.equal([
-      [1, '', 'id', 'title'],
-      [2, '1', '1', '11\'09"01'],
-      [3, '2', '2', '5" disc'],
-    ]);
-    expect(read('a,b\n1,"C:\\"\n')).to.deep.equal([
-      [1, 'a', 'b'],
-      [2, '1', 'C:\\'],
+  it('refuses an inch mark far from the quoted cells, and reads a cell of several pieces', () => {
+    const plain = 'x,y\n'.repeat(40_000);
+    expectInvalid(
+      () => read(`a,b\n12",y\n${plain}"x",y\n`, undefined, 4096),
+      'line 2: a cell has a quote',
+    );
+    expectInvalid(
+      () => read(`a,b\n"x",y\n${plain}12",y\n`, undefined, 4096),
+      'line 40003: a cell has a quote',
+    );
+    const long = 'one line\n'.repeat(200_000);
+    expect(read(`a,b\n1,"${long}"\n2,z`, undefined, 4096).slice(1)).to.deep.equal([
+      [2, '1', long],
+      [200_003, '2', 'z'],
     ]);
   });
 
@@ -239,37 +270,19 @@ describe('rows of a table', () => {
       'line 4',
       'never closes',
     );
-    expectInvalid(() => read('a,b\n1,"x"y\n'), 'line 2', 'closes before its value ends');
-    expectInvalid(() => read('a,b\n1,"x" "y"\n'), 'line 2', 'closes before its value ends');
+    expectInvalid(() => read('a,b\n1,"x"y\n'), 'line 2', 'closes before its cell ends');
+    expectInvalid(() => read('a,b\n1,"x" "y"\n'), 'line 2', 'closes before its cell ends');
     expectInvalid(() => read('a,b\n1,x "y,z"\n'), 'line 2', 'has 3 fields');
     const long = `a,b\n1,2\n"3,4\n${'5,6\n'.repeat(270_000)}`;
     expectInvalid(() => read(long, undefined, 65_536), 'line 3', 'never closes');
   });
 
-  it('reads windows-1252 where no other code page gives words, and says so', () => {
-    const told: string[] = [];
-    const text = 'id,title\n1,Amelie\n2,"Cité, La"\n3,Déjà vu\n4,Père\n5,Niño\n6,Singin\x92\n';
-    const rows = read(Buffer.from(text, 'latin1'), undefined, 7, (sentence) => told.push(sentence));
-    expect(rows.slice(3)).to.deep.equal([
-      [4, '3', 'Déjà vu'],
-      [5, '4', 'Père'],
-      [6, '5', 'Niño'],
-      [7, '6', 'Singin’'],
-    ]);
-    expect(told).to.deep.equal([
-      'data.csv in the folder is not UTF-8 text and was read as windows-1252, as in "Cité"',
-    ]);
-  });
-
-  it('names file, line and readings of text that could be in several code pages', () => {
-    const bytes = (text: string) => Buffer.from(text, 'latin1');
-    const refuse = (text: string, ...parts: string[]) =>
-      expectInvalid(() => read(bytes(`id,title\n1,"two\nlines"\n${text}`)), 'data.csv', ...parts);
-    const both = 'it may say "Père" (windows-1252) or "Pčre" (windows-1250)';
-    refuse('2,Père\n', 'line 4: is not UTF-8 text', both, 'save the file as UTF-8');
-    refuse('2,Cit\x8e\n', 'line 4', 'it may say "Cité" (macintosh)');
-    refuse('2,\xd1\xf2\xe0\xeb\xea\xe5\xf0\n', 'line 4', '"Сталкер" (windows-1251)');
-    refuse('2,Cit\x82\n', 'line 4: is not UTF-8 text; save');
+  it('reads a code page only if an option names it', () => {
+    const bytes = Buffer.from('id,title\n1,"two\nlines"\n2,R\xeega \x80\n', 'latin1');
+    expectInvalid(() => read(bytes), 'line 4: is not UTF-8 text', '--encoding windows-1252');
+    const titleIn = (encoding: string) => read(bytes, undefined, 7, { encoding }).at(-1)?.[2];
+    expect(['windows-1252', 'windows-1257'].map(titleIn)).to.deep.equal(['Rîga €', 'Rīga €']);
+    expectInvalid(() => titleIn('ansi'), 'the encoding "ansi" is unknown');
   });
 
   it('names the line with a letter of a code page in UTF-8', () => {
@@ -283,7 +296,6 @@ describe('rows of a table', () => {
     const refuse = (bytes: readonly number[], what: string) =>
       expectInvalid(() => read(Buffer.from(bytes)), 'line 1', what, 'save the file as UTF-8');
     refuse([0x50, 0x4b, 3, 4, 20, 0], 'an Excel workbook or a ZIP archive');
-    refuse([0x1f, 0x8b, 8, 0], 'gzip');
     refuse([0xff, 0xfe, 0, 0, 0x61, 0, 0, 0], 'UTF-32');
   });
 
@@ -304,9 +316,11 @@ describe('rows of a table', () => {
           { minLength: 1, maxLength: 8 },
         ),
       );
+    const stated = { skipEmpty: false, quotes: 'double', header: 1 } as const;
     const ending = fc.constantFrom('\n', '\r\n', '\r');
     fc.assert(
       fc.property(table, ending, fc.integer({ min: 1, max: 9 }), (rows, end, size) => {
+        rows[0] = rows[0]?.map((field) => `h${field}`) ?? [];
         const text = rows.map((row) => row.map(quoted).join(',') + end).join('');
         let at = 0;
         const expected = rows.map((row) => {
@@ -314,7 +328,7 @@ describe('rows of a table', () => {
           at += row.map(quoted).join(',').length + end.length;
           return [line, ...row];
         });
-        expect(read(text, undefined, size)).to.deep.equal(expected);
+        expect(read(text, undefined, size, stated)).to.deep.equal(expected);
       }),
       { numRuns: 200 },
     );

@@ -2,15 +2,16 @@ import { expect } from 'chai';
 import { z } from 'zod';
 import { defineService } from '../../src/engine/service/define.js';
 import { fillTables } from '../../src/engine/service/fill-tables.js';
-import { type RecordOptions, withRecords } from '../../src/imports/cells/records.js';
+import { withRecords } from '../../src/imports/cells/records.js';
 import { openSqlDatabase } from '../../src/engine/sqlite/sql-database.js';
-import type { Source } from '../../src/platform/ports/source.js';
+import type { RecordOptions, Source } from '../../src/platform/ports/source.js';
 import { tableRows } from '../../src/imports/formats/table-rows.js';
 
 class TextSource implements Source {
   readonly label = 'data';
   readonly notices: string[] = [];
   readonly notice = (sentence: string): void => void this.notices.push(sentence);
+  readings = 0;
   readonly #text: string;
 
   constructor(text: string) {
@@ -18,6 +19,7 @@ class TextSource implements Source {
   }
 
   rows(...[file, ...rest]: Parameters<Source['rows']>): ReturnType<Source['rows']> {
+    this.readings++;
     return tableRows([Buffer.from(this.#text)], { label: this.label, file }, ...rest);
   }
 }
@@ -39,15 +41,16 @@ describe('source.records', () => {
       name: 'shop',
       tables: { items: { key, columns } },
       seed(db, source) {
-        expect([...source.rows('items.csv')]).not.to.have.length(0);
-        for (const item of source.records('items.csv', z.object({ ...key, ...columns })))
+        for (const item of source.records('items.csv', z.object({ ...key, ...columns }), {
+          ignore: ['shelf'],
+        }))
           db.put('items', item);
       },
       queries: {},
       updates: {},
     });
     const source = new TextSource(
-      '\ufeffPrices;;;\r\nVEGAN; Unit Price ;Shelf;Name\r\nWAHR;1.234,50;7; Café \r\n;;;\r\n',
+      '\ufeffPrices;;;\r\nVEGAN; Unit Price ;Shelf;Name\r\nWAHR;1.234,50;7;Café\r\n;;;\r\n',
     );
     const db = await openSqlDatabase();
     await fillTables(service, db, source, () => {});
@@ -58,14 +61,37 @@ describe('source.records', () => {
     db.close();
   });
 
-  it('reads one column among others, and names a missing column', () => {
-    const source = withRecords(new TextSource('id,name\n1,Ann'));
-    expect([...source.records('t.csv', z.object({ name: z.string() }))]).to.deep.equal([
-      { name: 'Ann' },
-    ]);
-    expect(() => [...source.records('t.csv', z.object({ id: z.int(), age: z.int() }))]).to.throw(
-      'lacks age',
+  it('refuses a value that no field takes, and names a missing column', () => {
+    const read = (text: string, options?: RecordOptions) => [
+      ...withRecords(new TextSource(text)).records(
+        't.csv',
+        z.object({ name: z.string() }),
+        options,
+      ),
+    ];
+    expect(() => read('id,name\n1,Ann')).to.throw(
+      'line 2: the column "id" has a value, but fills no field: to leave it out, pass { ignore: [\'id\'] }',
     );
+    expect(() => read('name,\nAnn,\nBob,x')).to.throw('line 3: the column "#2"');
+    for (const ignore of [['ID'], ['#1'], ['*']])
+      expect(read('id,name\n1,Ann', { ignore })).to.deep.equal([{ name: 'Ann' }]);
+    expect(read(',name,note\n0,Ann,\n1,Bob,')).to.have.length(2);
+    expect(() => read('id,age\n1,2')).to.throw('lacks name');
+  });
+
+  it('reads empty quotes in a row that quotes every cell as no value only beside a quoted number', () => {
+    const shape = z.object({ id: z.string(), note: z.string().nullable() });
+    const notesIn = (id: string, options?: RecordOptions) =>
+      Array.from(
+        withRecords(new TextSource(`"id","note"\n"${id}",""`)).records('t.csv', shape, options),
+        ({ note }) => note,
+      );
+    expect(notesIn('7')).to.deep.equal([null]);
+    expect(() => notesIn('a')).to.throw('may be no value or empty text');
+    expect([...notesIn('a', { null: '' }), ...notesIn('a', { null: 'NA' })]).to.deep.equal([
+      null,
+      '',
+    ]);
   });
 
   it('requires the column of a z.preprocess that needs text', () => {
@@ -77,46 +103,25 @@ describe('source.records', () => {
     expect(() => [...rows]).to.throw('lacks code');
   });
 
-  describe('with an ambiguous number', () => {
-    function read(text: string, stock: z.ZodType = z.int()) {
-      const source = new TextSource(`price;stock\n${text}`);
-      const rows = withRecords(source).records('t.csv', z.object({ price: z.number(), stock }));
-      return { stocks: Array.from(rows, (row) => row.stock), notices: source.notices };
-    }
+  it('lets no other column decide a notation', () => {
+    const shape = z.object({ price: z.number(), stock: z.int() });
+    for (const row of ['3,49;1,234', '3.49;12.000', '3;2.500'])
+      expect(() => [
+        ...withRecords(new TextSource(`price;stock\n${row}`)).records('t.csv', shape),
+      ]).to.throw(/stock is .*, which may be .*decimal/);
+  });
 
-    it("follows the other columns' decimal sign, and reports that once", () => {
-      expect(read('3.49;12.000\n2;7.000')).to.deep.equal({
-        stocks: [12, 7],
-        notices: [
-          't.csv in data, line 2: stock is "12.000", which reads as 12, because price is "3.49" in line 2',
-        ],
-      });
-      expect(read('3,49;12.000\n2;2.500').stocks).to.deep.equal([12_000, 2500]);
-      expect(read('3,49;1,250', z.number()).stocks).to.deep.equal([1.25]);
-    });
-
-    it('warns if a whole number contradicts that sign', () => {
-      for (const stock of [z.int(), z.int().catch(0)]) {
-        const { stocks, notices } = read('52.52;12.000\n2;2.500', stock);
-        expect(stocks).to.deep.equal([12_000, 2500]);
-        expect(notices.join()).to.match(
-          /reads as 12000, .*; warning: price is "52.52" in line 2, so check/,
-        );
-      }
-      expect(read('3,49;2,500').notices.join()).to.include("pass { decimal: ',' }");
-    });
-
-    it('reports a reading that only the schema supports', () => {
-      expect(read('3;2.500').notices).to.deep.equal([
-        't.csv in data, line 2: stock is "2.500", which reads as 2500, because "2.500" in line 2 must be whole',
-      ]);
-    });
-
-    it('reports an exponent and a fallback', () => {
-      expect(read('1e+06;many\n2e+06;few', z.int().catch(0)).notices.join('\n')).to.match(
-        /^.*line 2: price is "1e\+06", which was read as 1000000.*\n.*line 2: stock is "many".*fallback.*$/,
-      );
-    });
+  it('reads a wide file at most twice', () => {
+    const names = Array.from({ length: 20 }, (_, at) => `s${at}`);
+    const source = new TextSource(
+      [names, names.map(() => '21.375'), names.map(() => '0.5')].join('\n'),
+    );
+    const rows = withRecords(source).records(
+      't.csv',
+      z.object(Object.fromEntries(names.map((name) => [name, z.number()]))),
+    );
+    expect(Array.from(rows, (row) => row['s19'])).to.deep.equal([21.375, 0.5]);
+    expect(source.readings).to.equal(2);
   });
 
   let above: unknown;
@@ -126,11 +131,15 @@ describe('source.records', () => {
     [z.number(), '1,234|0,5|1.234', [1.234, 0.5, 1234]],
     [z.number(), '1,234|1,000,000|51.507', [1234, 1e6, 51.507]],
     [z.number(), '1.250', [1.25], { decimal: '.' }],
-    [z.int(), '1,000|1,234|7', [1000, 1234, 7]],
-    [z.number().int(), '1.234', [1234]],
+    [z.int(), '1,000|1,234|7', [1000, 1234, 7], { decimal: '.' }],
+    [z.number(), '(4.25)|4.25-|（７）', [-4.25, -4.25, -7]],
+    [z.string(), ' a|b | |CitÃ©|e\u0301\u00a0', [' a', 'b ', ' ', 'CitÃ©', 'e\u0301\u00a0']],
+    [z.string().default('x'), '|""', ['x', '']],
+    [z.string().nullable(), '\\N|"\\N"|NULL', [null, '\\N', 'NULL'], { null: '\\N' }],
+    [z.preprocess((cell) => cell !== '', z.boolean()), 'x|', [true, false]],
     [z.number().nullable().default(1), '|NULL|NA', [null, null, null]],
     [z.number().default(1), '|2', [1, 2]],
-    [z.string().optional(), '|NA|007', [undefined, 'NA', '007']],
+    [z.string().optional(), '|NA|007', [undefined, 'NA', '007'], { null: '' }],
     [z.boolean(), 'TRUE|no|0| Yes', [true, false, false, true]],
     [z.coerce.boolean(), 'false', [false]],
     [z.enum(['in-stock', 'A+', 'A-']), 'In Stock|a-', ['in-stock', 'A-']],
@@ -152,11 +161,11 @@ describe('source.records', () => {
     [z.iso.datetime({ local: true }), '14.03.2024 9:05', ['2024-03-14T09:05:00']],
     [z.date().transform(Number), '2 Jan 1970', [86_400_000]],
     [
-      z.preprocess((cell) => (above = cell ?? above), z.string()),
+      z.preprocess((cell) => (above = cell || above), z.string()),
       'Fruit||Veg|',
       ['Fruit', 'Fruit', 'Veg', 'Veg'],
     ],
-    [z.preprocess((cell) => cell ?? `N${++count}`, z.string()), '|X9|', ['N1', 'X9', 'N2']],
+    [z.preprocess((cell) => cell || `N${++count}`, z.string()), '|X9|', ['N1', 'X9', 'N2']],
     [z.union([z.number(), z.string()]), '12e+07|1E+20|1e3', ['12e+07', '1E+20', 1000]],
     [z.union([z.number(), z.literal('all')]), '2e+06|all', [2e6, 'all']],
     [z.int(), '1e+06|2.5e+07|-3e+09', [1e6, 25e6, -3e9]],
@@ -165,10 +174,12 @@ describe('source.records', () => {
     [z.preprocess((cell) => `${cell}`.split('+'), z.array(z.string())), '|a+b', [[''], ['a', 'b']]],
     [z.preprocess((cell) => (cell === '' ? null : cell), z.string().nullable()), '|x', [null, 'x']],
     [z.preprocess((cell) => (cell as string).replace('-', ''), z.string()), '|1-2', ['', '12']],
-    [z.preprocess((cell) => cell ?? 'Undefined', z.string()), '|z', ['Undefined', 'z']],
-    [z.preprocess((cell) => cell ?? 'none', z.string()), '|y', ['none', 'y']],
-    [z.preprocess((cell) => cell && Number(cell), z.number().optional()), '|3', [undefined, 3]],
-    [z.preprocess((cell) => (Number(cell) >= 0 ? Number(cell) : -1), z.int()), '|4', [-1, 4]],
+    [z.preprocess((cell) => cell || 'none', z.string()), '|y', ['none', 'y']],
+    [
+      z.preprocess((cell) => (cell ? Number(cell) : undefined), z.number().optional()),
+      '|3',
+      [undefined, 3],
+    ],
     [z.number().min(0).catch(0), 'on request|-1||2.5', [0, 0, 0, 2.5]],
     [z.enum(['tea', 'other']).catch('other'), 'Tea|jam', ['tea', 'other']],
     [z.iso.date().nullable().catch(null), 'soon|14.3.2024', [null, '2024-03-14']],
@@ -182,7 +193,14 @@ describe('source.records', () => {
     [z.coerce.number(), '2|', 'a is empty'],
     [z.number().max(5), '1,234', "may be 1.234 or 1234: pass { decimal: ',' } or { decimal: '.' }"],
     [z.int(), '1.000', 'may be 1 or 1000'],
-    [z.int(), '1.234|2.0', 'reads as 1.234, because a is "2.0" in line 3; but it must be whole'],
+    [z.int(), '1.234|2.0', 'a cannot be 1.234'],
+    [z.int(), '12.000|2.500', 'may be 12 or 12000'],
+    [z.number(), '0,5|1,234|2.5', 'line 4: a is "2.5", which has another notation'],
+    [z.int(), '10³', 'must be a number'],
+    [z.number(), '1.123456789012345678', 'would round'],
+    [z.string(), '4.01234E+12', 'has lost digits'],
+    [z.string().nullable(), 'NULL', "may be no value or text: pass { null: 'NULL' }"],
+    [z.string(), '\\N', 'may be no value or text'],
     [z.int(), '4.00638e+12', 'has lost digits'],
     [z.number(), '4.00638E+12', 'has lost digits'],
     [z.number().catch(0), '1,234', 'may be 1.234 or 1234'],
@@ -191,11 +209,11 @@ describe('source.records', () => {
       '{',
       'line 2: a function of the schema',
     ],
-    [z.number(), '4,5', 'contradicts {"decimal":"."}', { decimal: '.' }],
+    [z.number(), '4,5', 'contradicts the option decimal "."', { decimal: '.' }],
     [z.number(), '12345678901234567890', 'would round'],
     [z.number(), '4. Mai', 'a spreadsheet turned into a date'],
     [z.number().nullable(), '5 kg', 'a must be a number, not "5 kg"'],
-    [z.number().min(0), '-1', 'line 2: a cannot be "-1": Too small'],
+    [z.number().min(0), '-1', 'line 2: a cannot be -1: Too small'],
     [z.boolean(), 'maybe', 'must be true or false'],
     [z.enum(['mW', 'MW']), 'mw', 'may be "mW" or "MW"'],
     [z.iso.date(), '03/04/2024|05/05/2024', "{ dates: 'day-first' }"],

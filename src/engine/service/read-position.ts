@@ -16,13 +16,13 @@ export class ReadPosition {
     this.methods = {
       rows: (file, ...rest) => this.#follow(source.rows(file, ...rest), byLine(file)),
       ...(plainRows && {
-        plainRows: (file, separator) =>
-          this.#follow(plainRows.call(source, file, separator), byLine(file)),
+        plainRows: (file, ...rest) =>
+          this.#follow(plainRows.call(source, file, ...rest), byLine(file)),
       }),
       ...(sqliteRows && {
-        sqliteRows: (file, table) =>
+        sqliteRows: (file, table, options) =>
           this.#follow(
-            sqliteRows.call(source, file, table),
+            sqliteRows.call(source, file, table, options),
             (_, count) => `row ${count} of ${table} in ${file}`,
           ),
       }),

@@ -1,7 +1,6 @@
-/** Finds out what a column's schema does with a cell that is empty or unreadable. */
+/** Reads from a column's schema whether a cell may be empty, and whether a file may lack the column. */
 
 import type { z } from 'zod';
-import { orElse } from '../../base/or-else.js';
 
 type Definition = z.core.$ZodTypes['_zod']['def'];
 
@@ -12,8 +11,10 @@ export const definitionOf = (schema: z.core.$ZodType): Definition =>
 function beginsWith(schema: z.core.$ZodType, types: readonly string[]): boolean {
   const def = definitionOf(schema);
   if (types.includes(def.type)) return true;
+  if (def.type === 'nonoptional') return false;
   if ('innerType' in def) return beginsWith(def.innerType, types);
   if (def.type === 'pipe') return beginsWith(def.in, types);
+  if (def.type === 'lazy') return beginsWith(def.getter(), types);
   return def.type === 'union' && def.options.some((option) => beginsWith(option, types));
 }
 
@@ -23,18 +24,15 @@ export const isNullable = (schema: z.core.$ZodType): boolean =>
 
 export const hasFallback = (schema: z.core.$ZodType): boolean => beginsWith(schema, ['catch']);
 
-export const isPreprocessed = (schema: z.core.$ZodType): boolean =>
-  beginsWith(schema, ['transform']);
+/** False for a `z.preprocess`, whose function gets the text of an empty cell. */
+export const isOptional = (schema: z.core.$ZodType): boolean =>
+  beginsWith(schema, ['optional', 'undefined', 'default', 'prefault', 'catch']);
 
-/** zod also counts every `z.preprocess`, whose function may yet need text. */
-export const mayBeAbsent = ({ _zod: { optin } }: z.core.$ZodType): boolean => optin !== undefined;
-
-/**
- * Whether `result`, which the schema has made without a value, is what it makes of the text "undefined". The schema may
- * keep state, so it runs only if the result has that word.
- */
-export const isMadeFromWord = (schema: z.ZodType, result: unknown): boolean =>
-  orElse(() => {
-    const text = JSON.stringify(result ?? null);
-    return /undefined/i.test(text) && text === JSON.stringify(schema.parse('undefined'));
-  }, false);
+/** Also true for a `z.preprocess` whose result is optional. */
+export function mayBeAbsent(schema: z.core.$ZodType): boolean {
+  const def = definitionOf(schema);
+  return (
+    isOptional(schema) ||
+    (def.type === 'pipe' && definitionOf(def.in).type === 'transform' && mayBeAbsent(def.out))
+  );
+}

@@ -1,7 +1,6 @@
 /** Derives from a column's zod schema how to read the text of its cells. */
 
 import type { z } from 'zod';
-import { jsonIn } from '../../base/or-else.js';
 import { listed, show } from '../../base/text/phrases.js';
 import { definitionOf } from './absent-cells.js';
 import { dateMeanings, type Meaning, momentMeanings, numberMeanings } from './notations.js';
@@ -10,12 +9,17 @@ export interface CellType {
   /** Completes "COLUMN must be …". */
   readonly allowed: string;
   readonly schema: z.ZodType;
+  /** `text` has its outer spaces only if the type is text. */
   meaningsOf(text: string): readonly Meaning[];
 }
 
 /** As people, PostgreSQL and spreadsheets in common languages write them. */
 const TRUE = /^(?:true|t|yes|y|1(?:\.0)?|wahr|ja|vrai|oui|verdadero|sí|vero|waar)$/i;
 const FALSE = /^(?:false|f|no|n|0(?:\.0)?|falsch|nein|faux|non|falso|onwaar)$/i;
+
+export const TEXT_CELL = 'text';
+/** Such a cell is parsed once for all alternatives of its column. */
+export const JSON_CELL = 'JSON';
 
 const MOMENT = 'a time with its zone, such as 2024-12-31T18:30:00Z';
 
@@ -34,8 +38,7 @@ export function cellTypesOf(schema: z.core.$ZodType): CellType[] {
   return [{ allowed, meaningsOf, schema: schema as z.ZodType }];
 }
 
-export const isWhole = (schema: z.ZodType): boolean =>
-  /int/.test((schema as z.ZodNumber).format ?? '');
+const isWhole = (schema: z.ZodType): boolean => /int/.test((schema as z.ZodNumber).format ?? '');
 
 type Reader = readonly [allowed: string, meaningsOf: CellType['meaningsOf']];
 
@@ -49,11 +52,10 @@ function readerOf(schema: z.ZodType): Reader {
   if (type === 'enum') return choiceReader((schema as z.ZodEnum).options);
   if (type === 'literal') return choiceReader([...(schema as z.ZodLiteral).values]);
   if (type === 'date') return [`a date, or ${MOMENT}`, instantMeanings];
-  if (['array', 'tuple', 'object', 'record'].includes(type))
-    return ['JSON', (text) => [{ value: jsonIn(text) }].filter(({ value }) => value !== undefined)];
+  if (['array', 'tuple', 'object', 'record'].includes(type)) return [JSON_CELL, () => []];
   const { format } = schema as z.ZodString;
   if (format === 'date') return ['a date such as 2024-12-31', dateMeanings];
-  if (format !== 'datetime') return ['text', (value) => [{ value }]];
+  if (format !== 'datetime') return [TEXT_CELL, (value) => [{ value }]];
   const isValid = ({ value }: Meaning): boolean => schema.safeParse(value).success;
   return [
     MOMENT,

@@ -1,6 +1,6 @@
 /** Lists what a number or a date in a CSV file can mean. Each meaning names the notation that it assumes. */
 
-import { type NumberUse, numbersIn } from './numbers.js';
+import { inPlainSigns, type NumberUse, numbersIn } from './numbers.js';
 
 export type Notation = '.' | ',' | 'day-first' | 'month-first';
 
@@ -10,9 +10,25 @@ export interface Meaning<Value = unknown> {
   readonly notation?: Notation;
 }
 
+/** Most cells have one of these forms, which need no further analysis. */
+const WHOLE = /^-?\d+$/;
+const WITH_POINT = /^-?\d+\.\d+$/;
+const THOUSANDS = /^-?[1-9]\d{0,2}\.\d{3}$/;
+
+/** Accountants write -4.25 also as (4.25) or 4.25-. */
+const NEGATIVE = /^(?:[-−]\s*(.*)|\((.*)\)|(.*)-)$/;
+
 export function numberMeanings(text: string, use?: NumberUse): Meaning<number>[] {
-  const digits = text.normalize('NFKC').replace(/^[-−+]\s*/, '');
-  const sign = /^[-−]/.test(text.normalize('NFKC')) ? -1 : 1;
+  if (WHOLE.test(text)) return [{ value: Number(text) + 0 }];
+  if (WITH_POINT.test(text)) {
+    const decimal = { value: Number(text) + 0, notation: '.' } as const;
+    return THOUSANDS.test(text)
+      ? [decimal, { value: Number(text.replace('.', '')), notation: ',' }]
+      : [decimal];
+  }
+  const plain = inPlainSigns(text);
+  const negated = NEGATIVE.exec(plain)?.slice(1).join('');
+  const [digits, sign] = negated === undefined ? [plain.replace(/^\+\s*/, ''), 1] : [negated, -1];
   const marks = digits.match(/[.,]/g) ?? [];
   const last = marks.at(-1) as '.' | ',' | undefined;
   return numbersIn(digits, use).map((magnitude, at) => {

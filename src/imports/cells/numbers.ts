@@ -35,11 +35,15 @@ const ID_EXPONENT = 15;
 /** Decides which numbers with an exponent count as rounded: a rounded id is lost, but a measure is always rounded. */
 export type NumberUse = 'id' | 'count' | 'measure';
 
+/** Replaces full-width signs and special spaces. NFKC of the whole text would also turn 10³ into 103. */
+export const inPlainSigns = (text: string): string =>
+  text.replace(/[\p{Zs}\uff01-\uff5e]/gu, (sign) => sign.normalize('NFKC'));
+
 /** Returns every number that the text may mean, or none if digits were lost. */
 export function numbersIn(text: string, use: NumberUse = 'id'): readonly number[] {
   const found = new Set<number>();
-  // Full-width digits become digits, and all kinds of blanks one. An apostrophe in front says "text".
-  const number = text.normalize('NFKC').replaceAll('’', "'").replace(/^'/, '');
+  // An apostrophe in front says "text".
+  const number = inPlainSigns(text).replaceAll('’', "'").replace(/^'/, '');
   const plain = PLAIN.exec(number);
   if (plain !== null && /[0-9]/.test(number)) found.add(valueOf(plain[1], plain[2]));
   const grouped = GROUPED.exec(number);

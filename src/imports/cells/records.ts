@@ -4,13 +4,12 @@ import { z } from 'zod';
 import { assert } from '../../base/assert.js';
 import { HearsayError, thrownText } from '../../base/errors.js';
 import { placeOf, show } from '../../base/text/phrases.js';
-import type { Source } from '../../platform/ports/source.js';
-import { isMadeFromWord, isPreprocessed, mayBeAbsent } from './absent-cells.js';
-import type { RecordOptions } from './record-options.js';
-import { CsvTable } from './table.js';
-import { type ColumnPolicy, TypedColumn } from './typed-column.js';
-
-export type { RecordOptions };
+import type { RecordOptions, Source } from '../../platform/ports/source.js';
+import { mayBeAbsent } from './absent-cells.js';
+import { type TableName, Unreadable, wrongAt } from './faults.js';
+import { matchHeadings } from './headings.js';
+import type { TypedField } from './typed-column.js';
+import { typedRows, type TypedTable } from './typed-rows.js';
 
 /** The source that `seed` gets. */
 export interface SeedSource extends Source {
@@ -25,13 +24,19 @@ export interface SeedSource extends Source {
   ): Iterable<z.output<Row>>;
 }
 
-/** A seed that an earlier release has read rightly must keep its values. */
-const OF_SEEDS: ColumnPolicy = { isOptional: mayBeAbsent, prefersWholeNumbers: true };
-
-const OPTIONS = z.strictObject({
-  decimal: z.enum(['.', ',']).optional(),
-  dates: z.enum(['day-first', 'month-first']).optional(),
-});
+const OPTIONS = z
+  .strictObject({
+    encoding: z.string(),
+    separator: z.string().length(1),
+    quotes: z.enum(['double', 'backslash', 'none']),
+    header: z.int().min(1),
+    totals: z.enum(['skip', 'keep']),
+    decimal: z.enum(['.', ',']),
+    dates: z.enum(['day-first', 'month-first']),
+    null: z.string(),
+    ignore: z.array(z.string()),
+  })
+  .partial();
 
 /** `replaced` overrides members. A test's own source may be an instance of any class, whose methods need that instance. */
 export function withRecords(source: Source, replaced: Partial<Source> = {}): SeedSource {
@@ -61,64 +66,65 @@ function* recordsOf<Row extends z.ZodObject>(
     schema instanceof z.ZodObject,
     'source.records needs a schema of the form z.object({ … })',
   );
+  const [mistake] = OPTIONS.safeParse(options).error?.issues ?? [];
   assert(
-    OPTIONS.safeParse(options).success,
-    `the options of source.records are decimal ('.' or ',') and dates ('day-first' or 'month-first'), not ${show(options)}`,
+    mistake === undefined,
+    `the options of source.records cannot be ${show(options)}: ${mistake?.message}`,
   );
-  const fields = Object.entries<z.core.$ZodType>(schema.shape);
-  const names = fields.map(([name]) => name);
-  const optional = fields.filter(([, field]) => mayBeAbsent(field)).map(([name]) => name);
-  const table = new CsvTable(source, file, names, optional, true);
-  for (const name of table.absent) source.notice?.(`${file} lacks the optional column ${name}`);
-  const columns = TypedColumn.allOf(table, fields, options, OF_SEEDS);
-  const preprocessed = fields.filter(([, field]) => isPreprocessed(field)).map(([name]) => name);
-  for (const row of table.rows) {
-    const entries = columns.map((column) => [column.name, column.valueIn(row)] as const);
-    const values = Object.fromEntries(entries.filter(([, value]) => value !== undefined));
-    let parsed = parse(schema, values);
-    // Such a function may count or remember, so it runs again only if it cannot do without text.
-    const needText = preprocessed.filter(
-      (name) => !(name in values) && needsText(parsed, name, schema),
-    );
-    const lacking = needText.find((name) => table.absent.includes(name));
-    if (lacking !== undefined && !('thrown' in parsed))
-      throw table.wrong(undefined, `the header lacks ${lacking}, whose z.preprocess needs text`);
-    if (needText.length > 0) {
-      const empty = needText.filter((name) => !table.absent.includes(name));
-      parsed = parse(schema, { ...values, ...Object.fromEntries(empty.map((name) => [name, ''])) });
+  const name = { file, label: source.label, notice: source.notice };
+  const all = { ...options, ...source.options };
+  const rows = typedRows(
+    name,
+    (...rest) => source.rows(file, ...rest),
+    tableOf(name, schema, all),
+    all,
+  );
+  for (const { line, fields } of rows) {
+    const values = Object.entries(fields).filter(([, value]) => value !== undefined);
+    for (const [, value] of values)
+      if (value instanceof Unreadable) throw wrongAt(name, line, value.why);
+    let parsed: z.ZodSafeParseResult<z.output<Row>>;
+    try {
+      parsed = schema.safeParse(Object.fromEntries(values));
+    } catch (thrown) {
+      throw thrown instanceof HearsayError
+        ? thrown
+        : wrongAt(name, line, `a function of the schema has thrown: ${thrownText(thrown)}`);
     }
-    if ('thrown' in parsed)
-      throw table.wrong(row, `a function of the schema has thrown: ${thrownText(parsed.thrown)}`);
     if (!parsed.success) {
       const { path = [], message = '' } = parsed.error.issues[0] ?? {};
-      const cell = row.fields[names.indexOf(String(path[0]))];
-      throw table.wrong(
-        row,
-        cell === undefined ? message : `${placeOf(path)} cannot be ${show(cell)}: ${message}`,
+      const value = fields[String(path[0])];
+      throw wrongAt(
+        name,
+        line,
+        value === undefined ? message : `${placeOf(path)} cannot be ${show(value)}: ${message}`,
       );
     }
     yield parsed.data;
   }
 }
 
-type Parsed<Value> = z.ZodSafeParseResult<Value> | { readonly thrown: unknown };
-
-function parse<Row extends z.ZodObject>(schema: Row, values: object): Parsed<z.output<Row>> {
-  try {
-    return schema.safeParse(values);
-  } catch (thrown) {
-    if (thrown instanceof HearsayError) throw thrown;
-    return { thrown };
-  }
-}
-
-/** Whether a field has failed without a value, or has taken it for the text "undefined". A thrown error counts for each field. */
-function needsText(
-  parsed: Parsed<Record<string, unknown>>,
-  name: string,
+function tableOf(
+  file: TableName,
   { shape }: z.ZodObject,
-): boolean {
-  if ('thrown' in parsed) return true;
-  if (!parsed.success) return parsed.error.issues.some(({ path }) => path[0] === name);
-  return isMadeFromWord(shape[name] as z.ZodType, parsed.data[name]);
+  { ignore }: RecordOptions,
+): TypedTable<TypedField> {
+  const fields = Object.entries<z.core.$ZodType>(shape).map(([name, schema]) => ({ name, schema }));
+  const required = fields.filter(({ schema }) => !mayBeAbsent(schema));
+  return {
+    required,
+    match: (headings) => matchHeadings(file, headings, fields, { ignore }),
+    onHeader({ line, fields: headings }, filled) {
+      const absent = (all: readonly TypedField[]): string[] =>
+        all.flatMap((field) => (filled.includes(field) ? [] : field.name));
+      if (absent(required).length > 0)
+        throw wrongAt(
+          file,
+          line,
+          `the header ${show(headings.join())} lacks ${absent(required).join(', ')}: correct the headings`,
+        );
+      for (const name of absent(fields))
+        file.notice?.(`${file.file} lacks the optional column ${name}`);
+    },
+  };
 }

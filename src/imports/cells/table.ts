@@ -1,13 +1,13 @@
-/**
- * Reads a table of initial data by column name, in any order and case. Normalises values, and reports errors by
- * file and line.
- */
+/** Reads a table of a built-in service by column name, in any order and case. Errors name the file and the line. */
 
-import { HearsayError } from '../../base/errors.js';
-import type { Source, SourceRow } from '../../platform/ports/source.js';
+import type { HearsayError } from '../../base/errors.js';
+import { orElse } from '../../base/or-else.js';
 import { show } from '../../base/text/phrases.js';
+import type { Source, SourceRow } from '../../platform/ports/source.js';
+import { type TableName, wrongAt } from './faults.js';
+import { isHeaderOf, matchHeadings } from './headings.js';
 import { doubtAbout, lossIn, numbersIn } from './numbers.js';
-import { textOfFormula, tidied, withoutMisreading, writtenText } from './text.js';
+import { textOfFormula } from './text.js';
 
 /** Up to 15 digits always fit a safe integer. With at most two decimals, the point cannot separate thousands. */
 const PLAIN_NUMBER = /^[0-9]{1,15}(?:\.[0-9]{1,2})?$/;
@@ -19,49 +19,40 @@ export class CsvTable {
   readonly rows: Iterable<SourceRow>;
   /** Null if the source reports its own progress. */
   readonly rowCount: number | null;
-  /** The optional columns that the file lacks. */
-  readonly absent: readonly string[];
-  readonly #label: string;
-  readonly #file: string;
+  readonly #name: TableName;
   readonly #columns: readonly string[];
-  readonly #notice: Source['notice'];
-  #hasMisreading = false;
 
-  /** A missing `optional` column reads as empty. Only with `allowsOthers` may a single required column have neighbours. */
+  /** A missing `optional` column reads as empty. The service knows all its columns, so it ignores any other. */
   constructor(
     source: Source,
     file: string,
     columns: readonly string[],
     optional: readonly string[] = [],
-    allowsOthers = false,
   ) {
-    this.#label = source.label;
-    this.#file = file;
+    this.#name = { file, label: source.label };
     this.#columns = columns;
-    this.#notice = source.notice;
-    const required = columns.filter((column) => !optional.includes(column));
-    const countIn = (names: readonly string[]): number =>
-      missing(required, names).length > 0 ? 0 : columns.length - missing(columns, names).length;
-    // A single column name could occur in any line, so it must be the line's only field.
-    const isHeader = (names: readonly string[]): boolean =>
-      countIn(names) > (names.filter((name) => !isBlank(name)).length === 1 ? 0 : 1);
+    const fields = columns.map((name) => ({ name }));
+    const required = fields.filter(({ name }) => !optional.includes(name));
+    const filledBy = (headings: readonly string[]) =>
+      matchHeadings(this.#name, headings, fields).fields;
+    const isHeader = (cells: readonly string[]): boolean =>
+      orElse(() => isHeaderOf(cells, filledBy(cells), required), true);
     const isLong = source.shareRead !== undefined;
+    // A row of totals has no valid id.
     const read = (): Iterable<SourceRow> =>
-      source.rows(file, isHeader, { skipEmpty: false, keepFormulas: true });
+      source.rows(file, isHeader, { keepFormulas: true, totals: 'keep' });
     const rows = isLong ? read() : [...read()];
     const [header] = rows;
-    const names = header?.fields ?? [];
-    if (!(allowsOthers ? countIn(names) > 0 : isHeader(names)))
-      throw this.#wrongHeader(header, required);
-    this.absent = missing(optional, names);
-    const places = this.#placesIn(header);
+    const filled = filledBy(header?.fields ?? []);
+    const lacking = required.flatMap((field) => (filled.includes(field) ? [] : field.name));
+    if (lacking.length > 0)
+      throw this.wrong(
+        header,
+        `the header must be ${columns.join()}, not ${show(header?.fields.join() ?? '')}, which lacks ${lacking.join()}`,
+      );
+    const places = fields.map((field) => filled.indexOf(field));
     this.rows = { [Symbol.iterator]: () => valuesOf(isLong ? read() : rows, places) };
     this.rowCount = Array.isArray(rows) ? rows.length - 1 : null;
-  }
-
-  /** Returns a field without its outer spaces. */
-  text(row: SourceRow, column: number): string {
-    return this.#textOf(row.fields[column] ?? '').trim();
   }
 
   /** A text that, once `tidy`, satisfies `isRight`; `allowed` completes "COLUMN must be …". */
@@ -73,7 +64,7 @@ export class CsvTable {
     tidy = trimmed,
   ): string {
     const field = row.fields[column];
-    const text = field === undefined ? undefined : tidy(this.#textOf(field));
+    const text = field === undefined ? undefined : tidy(textOfFormula(field) ?? field);
     if (text !== undefined && isRight(text)) return text;
     throw this.wrongValue(row, column, allowed, lossIn(text ?? ''));
   }
@@ -88,7 +79,7 @@ export class CsvTable {
   ): number {
     const field = row.fields[column] ?? '';
     if (PLAIN_NUMBER.test(field) && isRight(Number(field))) return Number(field);
-    const text = tidy(this.#textOf(field));
+    const text = tidy(textOfFormula(field) ?? field);
     const [number, another] = numbersIn(text).filter(isRight);
     if (number !== undefined && another === undefined) return number;
     throw this.wrongValue(row, column, allowed, doubtAbout(text, isRight));
@@ -110,63 +101,8 @@ export class CsvTable {
 
   /** An error that names the row's place. */
   wrong(row: SourceRow | undefined, what: string): HearsayError {
-    return new HearsayError('INVALID', this.#located(row, what));
+    return wrongAt(this.#name, row?.line ?? 1, what);
   }
-
-  /** Reports an assumption about a row to the user. */
-  report(row: SourceRow, what: string): void {
-    this.#notice?.(this.#located(row, what));
-  }
-
-  #located(row: SourceRow | undefined, what: string): string {
-    return `${this.#file} in ${this.#label}, line ${row?.line ?? 1}: ${what}`;
-  }
-
-  #textOf(field: string): string {
-    const kept = textOfFormula(field);
-    if (kept !== null) return kept;
-    const text = writtenText(field);
-    const original = withoutMisreading(text);
-    if (original !== text && !this.#hasMisreading) {
-      this.#hasMisreading = true;
-      const example = `${show(text)} is read as ${show(original)}`;
-      this.#notice?.(
-        `${this.#file} in ${this.#label} was once saved in a wrong encoding: ${example}`,
-      );
-    }
-    return tidied(original);
-  }
-
-  #wrongHeader(header: SourceRow | undefined, required: readonly string[]): HearsayError {
-    const names = header?.fields ?? [];
-    const lacking = missing(required, names);
-    const lack = lacking.length === 0 ? '' : `, which lacks ${lacking.join()}`;
-    const found = `${show(names.join())}${lack}`;
-    return this.wrong(header, `the header must be ${this.#columns.join()}, not ${found}`);
-  }
-
-  /** Returns each column's index in the header, or -1. */
-  #placesIn(header: SourceRow | undefined): readonly number[] {
-    const names = header?.fields ?? [];
-    const keys = names.map(keyOf);
-    return this.#columns.map((column) => {
-      const place = keys.indexOf(keyOf(column));
-      if (keys.indexOf(keyOf(column), place + 1) < 0) return place;
-      throw this.wrong(header, `the header has two columns ${column}: remove one of them`);
-    });
-  }
-}
-
-/** `Movie ID` and `movie_id` name the same column as `movieId`. */
-export const keyOf = (name: string): string =>
-  name
-    .normalize('NFKC')
-    .toLowerCase()
-    .replace(/[^\p{L}\p{N}]/gu, '');
-
-function missing(columns: readonly string[], names: readonly string[]): readonly string[] {
-  const keys = new Set(names.map(keyOf));
-  return columns.filter((column) => !keys.has(keyOf(column)));
 }
 
 const trimmed = (text: string): string => text.trim();

@@ -4,7 +4,7 @@
  */
 
 import { createHash } from 'node:crypto';
-import { closeSync, openSync, readSync } from 'node:fs';
+import { closeSync, openSync, readSync, statSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { crc32 } from 'node:zlib';
 import { Gunzip, Inflate } from 'fflate';
@@ -254,42 +254,105 @@ export function* piecesOf(path: string, from: number, length: number): Generator
   }
 }
 
+/** Returns a function that throws HearsayError INVALID once a program has written the file. */
+export function watchingFile(path: string): () => void {
+  const versionOf = (): string => {
+    const found = statSync(path, { bigint: true, throwIfNoEntry: false });
+    return `${found?.ino} ${found?.size} ${found?.mtimeNs}`;
+  };
+  const first = versionOf();
+  return () => {
+    if (versionOf() !== first)
+      throw new HearsayError(
+        'INVALID',
+        `${path} has changed during the import: stop the program that writes it, or import a copy, as from sqlite3's ".backup"`,
+      );
+  };
+}
+
 /** Creates the error for damaged bytes. */
 export type Damaged = (reason: string) => Error;
 
-/** Inflates a zip entry, and verifies its CRC and size. */
-export function* inflated(
-  stored: Iterable<Uint8Array>,
-  wanted: { readonly crc: number; readonly bytes: number },
-  damaged: Damaged,
-): Generator<Uint8Array> {
-  yield* checked(
-    streamed(stored, (take) => new Inflate(take), damaged),
-    () => wanted,
-    damaged,
-  );
+interface Checksum {
+  readonly crc: number;
+  readonly bytes: number;
 }
 
-/** Decompresses a gzip file. The rare file with several members has no overall checksum to verify. */
+class Content implements Checksum {
+  crc = 0;
+  bytes = 0;
+
+  add(chunk: Uint8Array): void {
+    // Node's crc32 may return 0 for an empty array, whatever the previous value.
+    if (chunk.length > 0) this.crc = crc32(chunk, this.crc);
+    this.bytes += chunk.length;
+  }
+
+  /** gzip stores the size modulo 2^32. */
+  matches({ crc, bytes }: Checksum): boolean {
+    return crc === this.crc && (bytes - this.bytes) % 2 ** 32 === 0;
+  }
+}
+
+const WRONG_CHECKSUM = 'its checksum is wrong';
+
+/** Yields the content of a zip entry, and verifies its CRC and size. */
+export function* checked(
+  chunks: Iterable<Uint8Array>,
+  wanted: Checksum,
+  damaged: Damaged,
+): Generator<Uint8Array> {
+  const content = new Content();
+  for (const chunk of chunks) {
+    content.add(chunk);
+    yield chunk;
+  }
+  if (!content.matches(wanted)) throw damaged(WRONG_CHECKSUM);
+}
+
+export const inflated = (
+  stored: Iterable<Uint8Array>,
+  wanted: Checksum,
+  damaged: Damaged,
+): Generator<Uint8Array> =>
+  checked(
+    streamed(stored, (take) => new Inflate(take), damaged),
+    wanted,
+    damaged,
+  );
+
+/** Decompresses a gzip file, and verifies the checksum of each member, which fflate does not. */
 export function* gunzipped(stored: Iterable<Uint8Array>, damaged: Damaged): Generator<Uint8Array> {
-  let end = Buffer.alloc(0);
-  let members = 0; // after the first
+  /** The latest bytes, and the position of their end. fflate reports a member only after its header. */
+  let [recent, end] = [Buffer.alloc(0), 0];
+  let content = new Content();
   function* remembered(): Generator<Uint8Array> {
     for (const piece of stored) {
-      end = Buffer.concat([end, piece.subarray(-GZIP_TRAILER_BYTES)]).subarray(-GZIP_TRAILER_BYTES);
+      recent = Buffer.concat([recent.subarray(-PIECE_BYTES), piece]);
+      end += piece.length;
       yield piece;
     }
   }
+  const endsMemberAt = (position: number): boolean => {
+    const at = recent.length - (end - position) - GZIP_TRAILER_BYTES;
+    return (
+      at >= 0 &&
+      content.matches({ crc: recent.readUInt32LE(at), bytes: recent.readUInt32LE(at + 4) })
+    );
+  };
   const make = (take: (chunk: Uint8Array) => void): Gunzip => {
-    const gunzip = new Gunzip(take);
-    gunzip.onmember = () => {
-      members += 1;
+    const gunzip = new Gunzip((chunk) => {
+      content.add(chunk);
+      take(chunk);
+    });
+    gunzip.onmember = (start) => {
+      if (!endsMemberAt(start)) throw new Error(WRONG_CHECKSUM);
+      content = new Content();
     };
     return gunzip;
   };
-  const trailer = () =>
-    members > 0 ? null : { crc: end.readUInt32LE(0), bytes: end.readUInt32LE(4) };
-  yield* checked(streamed(remembered(), make, damaged), trailer, damaged);
+  yield* streamed(remembered(), make, damaged);
+  if (!endsMemberAt(end)) throw damaged(end === 0 ? 'it is empty' : WRONG_CHECKSUM);
 }
 
 /** Uses fflate because Node's zlib streams only asynchronously. */
@@ -310,24 +373,4 @@ function* streamed(
   };
   for (const piece of stored) yield* push(piece, false);
   yield* push(new Uint8Array(0), true);
-}
-
-function* checked(
-  content: Iterable<Uint8Array>,
-  wanted: () => { readonly crc: number; readonly bytes: number } | null,
-  damaged: Damaged,
-): Generator<Uint8Array> {
-  let crc = 0;
-  let bytes = 0;
-  for (const chunk of content) {
-    // Node's crc32 may return 0 for an empty array, whatever the previous value.
-    if (chunk.length === 0) continue;
-    crc = crc32(chunk, crc);
-    bytes += chunk.length;
-    yield chunk;
-  }
-  const whole = wanted();
-  if (whole !== null && (crc !== whole.crc || bytes !== whole.bytes)) {
-    throw damaged('its checksum is wrong');
-  }
 }

@@ -1,160 +1,152 @@
-/** Finds a table's header and separator in its first lines, and reports each guess that those lines do not prove. */
+/** Finds a table's header and separator in its first lines, and refuses if those lines allow two readings. */
 
-import { orElse } from '../../base/or-else.js';
 import { show } from '../../base/text/phrases.js';
-import type { IsHeader } from '../../platform/ports/source.js';
-import { RowSplitter } from './quotes.js';
-import type { TablePlace } from './table-text.js';
+import type { IsHeader, TextOptions } from '../../platform/ports/source.js';
+import { located, passing, type TableName, wrongAt } from '../cells/faults.js';
 
-const CSV_SEPARATORS = [',', ';', '\t', '|'];
-/** R separates with spaces by default. */
-const SEPARATORS = [...CSV_SEPARATORS, ' '];
-/** Lines to search for the header. */
-const LINES_ABOVE_MAX = 100;
+const SEPARATORS = [',', ';', '\t', '|'];
+/** The lines that may be the header, and that test a separator. */
+const LINES = 101;
 
 /** Excel's `sep=` line. */
 const DECLARED_SEPARATOR = /^"?sep=([,;|\t])/i;
-const QUOTED = /"[^"]*"/g;
+const QUOTED = /"[^"]*(?:""[^"]*)*"/g;
 const BRACKETED = /\([^()]*\)|\[[^[\]]*\]/g;
-const LINE = /([^\r\n]*)(?:\r\n?|\n|$)/y;
-const DECIMAL = /^\s*[€£$]?\s*[-+]?\d[\d. ]*(?:,\d+)?\s*[€£$%]?\s*$/;
 
 export interface Layout {
   readonly separator: string;
-  /** Where the header begins in the text, and on which line, from 0. */
+  /** Whether the header shows that spaces before, or after, each separator only align the columns. */
+  readonly padding: { readonly ltrim: boolean; readonly rtrim: boolean };
+  /** Where the header begins in the text, and on which line. */
   readonly start: number;
-  readonly linesAbove: number;
+  readonly line: number;
 }
+
+export const isBlank = (field: string): boolean => field.trim() === '';
 
 /** Uses the first line as the header unless `isHeader` recognises another. `text` is the beginning of the file. */
-export function findLayout(text: string, place: TablePlace, isHeader?: IsHeader): Layout {
-  const lines = firstLines(text);
-  const first = lines.findIndex(({ line }) => line.trim() !== '');
-  const { start = text.length, line = '' } = lines[first] ?? {};
-  const declared = DECLARED_SEPARATOR.exec(line)?.[1];
-  for (const [linesAbove, { start, line }] of lines.entries()) {
-    const accepted = SEPARATORS.filter((sign) => isHeader?.(line.split(sign).map(withoutQuotes)));
-    if (accepted[0] === undefined) continue;
-    if (declared !== undefined && accepted.includes(declared))
-      return { separator: declared, start, linesAbove };
-    const separator = chooseSeparator(text.slice(start), line, accepted, place) ?? accepted[0];
-    return { separator, start, linesAbove };
+export function findLayout(
+  text: string,
+  name: TableName,
+  isHeader: IsHeader | undefined,
+  options: TextOptions,
+): Layout {
+  const lines = text.split(/(?<=\n|\r(?!\n))/, Math.max(LINES, options.header ?? 0));
+  const first = Math.max(
+    lines.findIndex((line) => !isBlank(line)),
+    0,
+  );
+  const declared = DECLARED_SEPARATOR.exec(lines[first] ?? '')?.[1];
+  const stated = options.separator ?? declared;
+  const candidates = stated === undefined ? SEPARATORS : [stated];
+  const acceptedIn = (line = ''): string[] =>
+    candidates.filter((sign) => isHeader?.(line.split(sign).map(withoutQuotes)));
+  const top = declared === undefined ? first : first + 1;
+  const at =
+    options.header === undefined
+      ? Math.max(
+          lines.findIndex((line) => acceptedIn(line).length > 0),
+          top,
+        )
+      : options.header - 1;
+  const start = lines.slice(0, at).join('').length;
+  // Quoted text says nothing about the layout, and may span lines.
+  const [header = '', ...rows] = text
+    .slice(start)
+    .replace(QUOTED, 'x')
+    .split(/\r\n?|\n/, LINES)
+    .filter((line, index) => index === 0 || !isBlank(line));
+  const accepted = acceptedIn(lines[at]);
+  const [separator = stated ?? ',', rival] = separatorsOf(
+    header,
+    rows,
+    accepted.length > 0 ? accepted : candidates,
+  );
+  if (rival !== undefined)
+    throw wrongAt(
+      name,
+      at + 1,
+      `may have the separator ${show(separator)} or ${show(rival)}: ${passing(name, 'separator', separator, rival)}`,
+    );
+  const headings = header.split(separator);
+  if (options.header === undefined) {
+    expectTitles(lines.slice(0, at), top, headings, separator, name);
+    if (isHeader === undefined && looksLikeTitle(headings, rows, separator, stated !== undefined))
+      throw wrongAt(
+        name,
+        at + 1,
+        `has fewer headings than columns, so it may be a title: to name the header's line, ${passing(name, 'header', at + 2, at + 1)}`,
+      );
   }
-  const linesAbove = Math.max(first, 0);
-  const next = lines[first + 1];
-  if (declared !== undefined && next !== undefined) {
-    return { separator: declared, start: next.start, linesAbove: linesAbove + 1 };
-  }
-  const separator = chooseSeparator(text.slice(start), line, CSV_SEPARATORS, place) ?? ',';
-  return { separator, start, linesAbove };
+  const areAll = (padded: readonly string[], form: RegExp): boolean =>
+    padded.length > 0 && padded.every((heading) => form.test(heading));
+  const padding = {
+    ltrim: areAll(headings.slice(1), /^[ \t]/),
+    rtrim: areAll(headings.slice(0, -1), /[ \t]$/),
+  };
+  return { separator, padding, start, line: at + 1 };
 }
 
-/** Returns undefined if the header has one column, and nothing speaks against commas. `table` begins with the header. */
-function chooseSeparator(
-  table: string,
+/** Returns the signs that split the header and all rows alike, or else the first that splits the header. */
+function separatorsOf(
   header: string,
-  accepted: readonly string[],
-  place: TablePlace,
-): string | undefined {
-  const unquoted = header.replace(QUOTED, '').replace(/([,;])\t+/g, '$1');
-  const present = CSV_SEPARATORS.filter(
-    (sign) => accepted.includes(sign) && unquoted.includes(sign),
+  rows: readonly string[],
+  candidates: readonly string[],
+): string[] {
+  const present = candidates.filter((sign) => header.replace(/([,;])\t+/g, '$1').includes(sign));
+  const fitting = present.filter((sign) =>
+    rows.every((row) => hasWidthOf(header.split(sign), row.split(sign))),
   );
-  if (accepted.includes(';') && isColumnOfDecimals(table, unquoted)) {
-    place.notice(
-      'was read as one column of numbers with decimal commas: ' +
-        'if the comma is the separator, add the first line "sep=,"',
-    );
-    return ';';
-  }
-  if (present.length < 2) return present[0];
-  const fitting = present.filter((sign) => hasEvenRows(table, sign, place));
-  // If no separator fits, the likeliest one gives the most helpful error.
-  const candidates = fitting.length > 0 ? fitting : present;
   // Brackets prove that a sign belongs to a heading, as in `Price (EUR, net)`.
-  const outside = unquoted.replace(BRACKETED, '');
-  const open = candidates.filter((sign) => outside.includes(sign));
-  const [chosen, other] = open.length > 0 ? open : candidates;
-  if (other !== undefined && fitting.length > 0) {
-    place.notice(
-      `was split at ${show(chosen)}, but ${show(other)} fits all rows too: ` +
-        `if that is the separator, add the first line ${show(`sep=${other}`)}`,
+  const outside = fitting.filter((sign) => header.replace(BRACKETED, '').includes(sign));
+  return [outside, fitting].find(({ length }) => length > 0) ?? present.slice(0, 1);
+}
+
+/** Empty fields at the end do not count. */
+export const hasWidthOf = (header: readonly string[], fields: readonly string[]): boolean =>
+  fields.slice(header.length).every(isBlank) && header.slice(fields.length).every(isBlank);
+
+/** Throws if a line above the header may be a row, as after a spreadsheet has sorted the header with the rows. */
+function expectTitles(
+  above: readonly string[],
+  top: number,
+  headings: readonly string[],
+  separator: string,
+  name: TableName,
+): void {
+  const least = Math.min(2, headings.filter((heading) => !isBlank(heading)).length);
+  let hasTitle = false;
+  for (const [at, line] of above.entries()) {
+    const cells = line.replace(QUOTED, (cell) => (cell === '""' ? '' : 'x')).split(separator);
+    const filled = at < top ? 0 : cells.filter((cell) => !isBlank(cell)).length;
+    hasTitle ||= filled > 0;
+    if (filled < Math.max(least, 1) || !hasWidthOf(headings, cells)) continue;
+    const skipping = passing(name, 'header', above.length + 1);
+    throw wrongAt(
+      name,
+      at + 1,
+      `stands above the header, but may be a row: move the header to the top; to skip the lines above it, ${skipping}`,
     );
   }
-  return chosen;
-}
-
-/** A spreadsheet with decimal commas saves a single column without quotes. */
-function isColumnOfDecimals(table: string, header: string): boolean {
-  if (/[,;\t|]/.test(header.replace(BRACKETED, ''))) return false;
-  const [, ...rows] = firstLines(table).filter(({ line }) => line.trim() !== '');
-  const isDecimal = rows.every(({ line }) => DECIMAL.test(line));
-  // R and pandas number their rows, and may have no heading for that column.
-  const first = rows.length > 2 ? Number.parseInt(rows[0]?.line ?? '', 10) : 1;
-  const isNumbered = rows.every(({ line }, index) => line.startsWith(`${first + index},`));
-  return isDecimal && !isNumbered && rows.some(({ line }) => line.includes(','));
-}
-
-/** Whether the rows have the header's width. Empty fields at the end do not count. */
-function hasEvenRows(table: string, separator: string, place: TablePlace): boolean {
-  const splitter = new RowSplitter(separator);
-  const parse = () => splitter.fieldsIn(splitter.cut(`${table}\n`, false)[0], place);
-  const [header, ...rows] = orElse(parse, []);
-  if (header === undefined) return false;
-  const filled = rows.filter((fields) => !fields.every(isBlank));
-  const fits = (fields: readonly string[]): boolean =>
-    fields.slice(header.length).every(isBlank) && header.slice(fields.length).every(isBlank);
-  return filled.every(fits);
-}
-
-/**
- * R writes a column of row names without a heading. An unquoted decimal comma makes rows too wide in the same way, so
- * only R's quotes prove the guess. `rows` are the first rows, header first, and `text` is their text.
- */
-export function withColumnOfNames(rows: string[][], text: string, place: TablePlace): string[][] {
-  const [header = [], ...others] = rows;
-  const filled = others.filter((fields) => !fields.every(isBlank));
-  const areWider = filled.every(
-    (fields) => fields.length === header.length + 1 && !isBlank(fields.at(-1) ?? ''),
-  );
-  const names = new Set(filled.map(([name]) => name));
-  if (!areWider || names.size < 2 || names.size < filled.length) return rows;
-  const isFromR = /^".*[\r\n]+"/.test(text) && (header.length > 1 || names.has('1'));
-  if (!isFromR) {
-    place.notice(
-      `has one field more in each row than in line ${place.line}, so the first field was read as the row's name, as R ` +
-        'writes it: if a value has the separator in it, put that value in quotes; if that line is a title, delete it',
+  if (hasTitle)
+    name.notice?.(
+      located(name, above.length + 1, 'is the header, and the title above it was skipped'),
     );
-  }
-  return [['', ...header], ...others];
 }
 
-/** Reports a first line that lacks headings for the columns below it. */
-export function reportTitle([first = [], ...others]: readonly string[][], place: TablePlace): void {
-  const filled = others.filter((fields) => !fields.every(isBlank));
-  // A spreadsheet pads a title to the table's width. Without that, the title hides the separator.
-  const isTitle =
-    first.length > 1
-      ? isBlank(first.at(-1) ?? '') &&
-        filled.some((fields) => fields.length === first.length && !fields.some(isBlank))
-      : filled.length > 0 && filled.every((fields) => /[;\t|]/.test(fields.join()));
-  if (!isTitle) return;
-  place.notice(
-    `has fewer headings than columns in line ${place.line}, which seed gets as the header: ` +
-      'if that line is a title, delete it, or pass isHeader to source.rows',
+/** A spreadsheet pads a title to the table's width. Without that, the title hides the separator. */
+function looksLikeTitle(
+  headings: readonly string[],
+  rows: readonly string[],
+  separator: string,
+  isStated: boolean,
+): boolean {
+  if (headings.length === 1)
+    return !isStated && rows.length > 0 && rows.every((row) => /[;\t|]/.test(row));
+  return (
+    isBlank(headings.at(-1) ?? '') &&
+    rows.some((row) => !isBlank(row.split(separator)[headings.length - 1] ?? ''))
   );
-}
-
-function firstLines(text: string): { readonly start: number; readonly line: string }[] {
-  const lines = [];
-  LINE.lastIndex = 0;
-  while (lines.length <= LINES_ABOVE_MAX && LINE.lastIndex < text.length) {
-    const start = LINE.lastIndex;
-    lines.push({ start, line: LINE.exec(text)?.[1] ?? '' });
-  }
-  return lines;
 }
 
 const withoutQuotes = (field: string): string => field.trim().replace(/^"(.*)"$/, '$1');
-
-export const isBlank = (field: string): boolean => field.trim() === '';

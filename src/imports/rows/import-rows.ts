@@ -3,7 +3,7 @@
 import { tmpdir } from 'node:os';
 import { HearsayError } from '../../base/errors.js';
 import { counted } from '../../base/text/phrases.js';
-import type { RecordOptions } from '../cells/records.js';
+import type { RecordOptions } from '../../platform/ports/source.js';
 import type { MergedTable } from '../../engine/merged/table.js';
 import type { MergedTables } from '../../engine/merged/tables.js';
 import { openScratchDatabase } from '../../engine/sqlite/pages/scratch-database.js';
@@ -80,7 +80,10 @@ async function check(
 ): Promise<{ tables: readonly StagedTable[]; order: RowOrder }> {
   const { path, service, notation, isDryRun } = request;
   const found = await findInputs(path, notation, onEnd);
-  const [names, findings] = [new Names(request.renames), new Findings(found.inputs)];
+  const [names, findings] = [
+    new Names(request.renames, notation.ignore),
+    new Findings(found.inputs),
+  ];
   const assignments = assign(found, request.tables, request.table, names, findings);
   cluster.expectService(service);
   if (!isDryRun) await cluster.expectWritable();

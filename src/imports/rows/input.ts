@@ -1,15 +1,8 @@
 /** What the readers of CSV, JSON Lines and SQLite have in common. */
 
 import type { Column } from '../../engine/merged/column.js';
-
-/** Stands in for a cell or a row that has no value. `why` names the cause and the remedy. */
-export class Unreadable {
-  readonly why: string;
-
-  constructor(why: string) {
-    this.why = why;
-  }
-}
+import type { Unreadable } from '../cells/faults.js';
+import type { TypedTable } from '../cells/typed-rows.js';
 
 export interface InputRow {
   /** The line in a text file, or the position in an SQLite table, from 1. */
@@ -19,16 +12,14 @@ export interface InputRow {
 }
 
 /** The table that an input fills. */
-export interface Target {
+export interface Target extends Omit<TypedTable<Column>, 'onHeader'> {
   readonly columns: readonly Column[];
-  /** Returns the column that each heading fills. SQLite's `rowid` counts as one more heading. Throws HearsayError INVALID. */
-  match(headings: readonly string[], hasRowid?: boolean): readonly (Column | undefined)[];
-  /** Whether a line of a CSV file names the table's columns. */
-  isHeader(fields: readonly string[]): boolean;
+  /** Returns the column that SQLite's hidden key fills. `name` is the key's name in that table. */
+  columnOfRowid(name: string, filled: readonly (Column | undefined)[]): Column | undefined;
   /** Throws HearsayError INVALID if a required column is not among these, and reports the other absent columns. */
   expectRequired(filled: readonly (Column | undefined)[], headings: readonly string[]): void;
-  /** Reports an assumption to the user, once. */
-  notice(sentence: string): void;
+  /** Reports an omission to the user, once. */
+  readonly notice: (sentence: string) => void;
 }
 
 /** A text file, or one table of an SQLite file. */

@@ -3,13 +3,12 @@
 import { readdirSync, statSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { HearsayError } from '../../base/errors.js';
-import type { RecordOptions } from '../cells/records.js';
+import type { RecordOptions } from '../../platform/ports/source.js';
 import { reasonOf } from '../../platform/files/remedies.js';
-import { gunzipped, piecesOf, SQLITE_MAGIC } from '../formats/files.js';
-import { csvRows } from './csv-rows.js';
+import { gunzipped, piecesOf, SQLITE_MAGIC, watchingFile } from '../formats/files.js';
 import type { Input } from './input.js';
-import { jsonRows } from './json-rows.js';
 import { sqliteInputs } from './sqlite-inputs.js';
+import { csvRows, jsonRows } from './text-rows.js';
 
 const TEXT_FILE = /^(.+)\.(?:(csv|tsv)|jsonl|ndjson)(\.gz)?$/i;
 
@@ -57,32 +56,28 @@ async function inputsOfFile(
   const found = reading(path, () => statSync(path));
   if (!found.isFile()) return null;
   const [start = []] = reading(path, () => [...piecesOf(path, 0, SQLITE_MAGIC.length)]);
-  if (String.fromCharCode(...start) === SQLITE_MAGIC) return sqliteInputs(path, onEnd);
+  if (String.fromCharCode(...start) === SQLITE_MAGIC)
+    return sqliteInputs(path, notation.encoding, onEnd);
   const [, name, csv, gzip] = TEXT_FILE.exec(basename(path)) ?? [];
   if (name === undefined) return null;
   const { size } = found;
   const damaged = (reason: string): Error =>
     new HearsayError('INVALID', `${path} is damaged (${reason}): get it again`);
-  const chunks = (onRead?: (bytes: number) => void): Iterable<Uint8Array> => {
-    const stored = counted(piecesOf(path, 0, size), onRead);
-    return gzip === undefined ? stored : gunzipped(stored, damaged);
-  };
-  const rows: Input['rows'] = (target, onRead) =>
-    csv === undefined
-      ? jsonRows(path, chunks(onRead), target)
-      : csvRows({ path, chunks, onRead }, target, notation);
-  return [{ name, label: path, unit: 'line', size, rows }];
-}
-
-function* counted(
-  pieces: Iterable<Uint8Array>,
-  onRead?: (bytes: number) => void,
-): Generator<Uint8Array> {
-  let bytes = 0;
-  for (const piece of pieces) {
-    yield piece;
-    onRead?.((bytes += piece.length));
+  const expectUnchanged = watchingFile(path);
+  function* stored(onRead: (bytes: number) => void): Generator<Uint8Array> {
+    let bytes = 0;
+    for (const piece of piecesOf(path, 0, size)) {
+      yield piece;
+      onRead((bytes += piece.length));
+    }
+    expectUnchanged();
   }
+  const rows: Input['rows'] = (target, onRead) => {
+    const chunks = (): Iterable<Uint8Array> =>
+      gzip === undefined ? stored(onRead) : gunzipped(stored(onRead), damaged);
+    return (csv === undefined ? jsonRows : csvRows)({ path, chunks }, target, notation);
+  };
+  return [{ name, label: path, unit: 'line', size, rows }];
 }
 
 function reading<Result>(path: string, read: () => Result): Result {

@@ -1,7 +1,6 @@
 /** Assigns each input to its table, and stages its rows. Reports the faults that a row has by itself, and repeated keys. */
 
 import { HearsayError } from '../../base/errors.js';
-import { LIMITS } from '../../base/limits.js';
 import { alternatives, listed, show } from '../../base/text/phrases.js';
 import type { MergedTable } from '../../engine/merged/table.js';
 import type { MergedTables } from '../../engine/merged/tables.js';
@@ -9,7 +8,8 @@ import { importedColumnsOf } from '../../engine/recorded/import-update.js';
 import { RESERVED_PREFIX } from '../../engine/sql/schema.js';
 import type { SqlValue } from '../../platform/ports/database.js';
 import type { Findings } from './findings.js';
-import { type Input, Unreadable } from './input.js';
+import { Unreadable } from '../cells/faults.js';
+import type { Input } from './input.js';
 import type { FoundInputs } from './inputs.js';
 import type { Names } from './names.js';
 import { RowCheck } from './row-check.js';
@@ -37,8 +37,9 @@ export function assign(
       `--table ${show(only)} is not in \`tables\`; ${alternatives(only, [...tables.keys()])}`,
     );
   const others: string[] = [];
+  const inputNames = inputs.map(({ name }) => name);
   const assignments = inputs.flatMap((input, index) => {
-    const table = (isTextFile && chosen) || names.tableFor(input, tables);
+    const table = (isTextFile && chosen) || names.tableFor(input, inputNames, tables);
     if (table === undefined && !RESERVED_PREFIX.test(input.name)) others.push(input.name);
     return table !== undefined && table === (chosen ?? table) ? { index, input, table } : [];
   });
@@ -92,10 +93,8 @@ export class InputReader {
     const staged =
       this.staged.get(table) ?? new StagedTable(this.#db, table, importedColumnsOf(table));
     this.staged.set(table, staged);
-    const [unused, changed] = [new Set<string>(), new Set<unknown>()];
-    const target = this.#names.targetOf(input, table, findings.notice, (heading) => {
-      if (unused.size < LIMITS.importUnusedColumns) unused.add(heading);
-    });
+    const changed = new Set<unknown>();
+    const target = this.#names.targetOf(input, table, findings.notice);
     let origin: Origin = [index, 0];
     const check = new RowCheck(table, this.#hasFiles, (column, what) => {
       if (!changed.has(column)) findings.notice(`${findings.placeOf(origin)}: ${what}`);
@@ -114,8 +113,6 @@ export class InputReader {
       findings.fault(error.message);
       staged.isIncomplete = true;
     }
-    if (unused.size > 0)
-      findings.notice(`${input.label} has unused columns: ${[...unused].map(show).join(', ')}`);
     yield input.size;
   }
 

@@ -11,7 +11,7 @@ import { importedColumnsOf } from '../../engine/recorded/import-update.js';
 import type { SqlValue } from '../../platform/ports/database.js';
 import { checkArguments } from '../../wire/arguments.js';
 import { fitsOneUpdate, type Size } from './batches.js';
-import { Unreadable } from './input.js';
+import { Unreadable } from '../cells/faults.js';
 import { hasDefault } from './values.js';
 
 export interface CheckedRow extends Size {

@@ -1,20 +1,20 @@
 /** Reads the tables of an SQLite file, without loading the file. Views are no tables. */
 
-import { realpathSync, statSync } from 'node:fs';
+import { existsSync, realpathSync } from 'node:fs';
 import { HearsayError } from '../../base/errors.js';
 import { orElse } from '../../base/or-else.js';
 import { JSON_TEXT } from '../../engine/merged/column-kinds.js';
 import { quoted } from '../../engine/sql/schema.js';
 import { openImage } from '../../engine/sqlite/pages/paged-database.js';
 import type { SqlDatabase } from '../../engine/sqlite/sql-database.js';
-import { sqliteMessage } from '../../engine/sqlite/sql-failures.js';
 import { fileBytes } from '../../platform/files/file-bytes.js';
 import { reasonOf } from '../../platform/files/remedies.js';
-import { piecesOf, SQLITE_JOURNALS, SQLITE_MAGIC } from '../formats/files.js';
-import { readableImage } from '../formats/sqlite-image.js';
-import { type RecoverText, REPLACEMENT, recoverText } from '../formats/sqlite-text.js';
+import { exactJsonIn } from '../cells/json-values.js';
+import { piecesOf, SQLITE_JOURNALS, SQLITE_MAGIC, watchingFile } from '../formats/files.js';
+import { expectFinished, readableImage, storedRows, unreadable } from '../formats/sqlite-file.js';
 import type { Input, InputRow, Target } from './input.js';
-import { converted, valueOfJson } from './values.js';
+import { rowidIn } from './names.js';
+import { converted } from './values.js';
 
 /** Only weighs a table against text files in the progress. */
 const ROW_BYTES = 50;
@@ -25,8 +25,11 @@ const TABLES = `SELECT name FROM sqlite_schema
 /** Throws HearsayError INVALID if the file is damaged or in use. */
 export async function sqliteInputs(
   path: string,
+  encoding: string | undefined,
   onEnd: (cleanUp: () => void) => void,
 ): Promise<Input[]> {
+  // The file has no lock here, and a commit in WAL mode need not change its header.
+  const expectUnchanged = watchingFile(path);
   try {
     const database = await openFile(path);
     onEnd(() => database.close());
@@ -42,13 +45,15 @@ export async function sqliteInputs(
         size: ROW_BYTES * orElse(count, 0),
         *rows(target, onRead) {
           try {
-            for (const row of rowsOf(database, path, name, target)) {
+            for (const row of rowsOf(database, path, name, target, encoding)) {
               yield row;
               onRead(ROW_BYTES * row.number);
             }
           } catch (cause) {
+            expectUnchanged();
             throw unreadable(label, cause);
           }
+          expectUnchanged();
         },
       };
     });
@@ -92,28 +97,9 @@ function expectSqliteFile(path: string): void {
 }
 
 function openFile(path: string): Promise<SqlDatabase> {
-  expectNoJournal(path);
-  return openImage(readableImage(fileBytes(path))) as Promise<SqlDatabase>;
-}
-
-const unreadable = (label: string, cause: unknown): HearsayError =>
-  cause instanceof HearsayError
-    ? cause
-    : new HearsayError(
-        'INVALID',
-        `${label} cannot be read (${sqliteMessage(cause)}): check it with sqlite3, or export it again`,
-      );
-
-/** SQLite deletes, empties or zeroes a journal that it has finished. */
-function expectNoJournal(path: string): void {
-  for (const journal of SQLITE_JOURNALS.map((ending) => realpathSync(path) + ending)) {
-    const [start] = statSync(journal, { throwIfNoEntry: false }) ? piecesOf(journal, 0, 1) : [];
-    if ((start?.[0] ?? 0) !== 0)
-      throw new HearsayError(
-        'INVALID',
-        `${path} is incomplete without ${journal}: import a copy from sqlite3's ".backup" command`,
-      );
-  }
+  for (const journal of SQLITE_JOURNALS.map((ending) => realpathSync(path) + ending))
+    if (existsSync(journal)) expectFinished(path, journal, piecesOf(journal, 0, 1));
+  return openImage(readableImage(fileBytes(path), path)) as Promise<SqlDatabase>;
 }
 
 function* rowsOf(
@@ -121,28 +107,30 @@ function* rowsOf(
   path: string,
   table: string,
   target: Target,
+  encoding: string | undefined,
 ): Generator<InputRow> {
   const headings = database.columnsOf(`SELECT * FROM ${quoted(table)}`);
-  const columns = target.match(headings, true);
+  const match = target.match(headings);
+  const rowid = rowidIn(headings) ?? '';
+  const columns = [...match.fields, target.columnOfRowid(rowid, match.fields)];
   target.expectRequired(columns, headings);
-  const rowid = columns[headings.length] === undefined ? '' : ', rowid';
-  const sql = `SELECT *${rowid} FROM ${quoted(table)}`;
-  let recover: RecoverText | undefined;
+  for (const at of match.unused)
+    if (
+      database.get(
+        `SELECT 1 FROM ${quoted(table)} WHERE typeof(${quoted(headings[at] ?? '')}) != 'null'`,
+      )
+    )
+      throw new HearsayError('INVALID', `${path}, table ${table}: ${match.refusalOf(at)}`);
+  const read = [...headings, rowid].filter((_, at) => columns[at] !== undefined);
+  const filled = columns.filter((column) => column !== undefined);
   let number = 0;
-  for (const values of database.walkExactly(sql, { keepsEqualNames: true })) {
+  for (const values of storedRows(database, { file: path }, table, read, encoding)) {
     const fields: Record<string, unknown> = {};
-    for (const [at, column] of columns.entries()) {
-      if (column === undefined) continue;
-      let value = values[at] ?? null;
-      if (typeof value === 'string' && value.includes(REPLACEMENT)) {
-        recover ??= recoverText(database, table, headings, (what) =>
-          target.notice(`${path} ${what}`),
-        );
-        value = recover(number, headings[at] as string, value);
-      }
+    for (const [at, column] of filled.entries()) {
+      const value = values[at] ?? null;
       fields[column.name] =
         typeof value === 'string' && column.type === JSON_TEXT
-          ? valueOfJson(column, value)
+          ? exactJsonIn(column.name, value)
           : converted(column, value);
     }
     yield { number: ++number, fields };

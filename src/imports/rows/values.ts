@@ -1,37 +1,12 @@
 /** Converts the typed values of SQLite and JSON to the types of a table's columns, if no information is lost. */
 
-import { jsonIn, orElse } from '../../base/or-else.js';
-import { show } from '../../base/text/phrases.js';
-import { isMadeFromWord, isPreprocessed, mayBeAbsent } from '../cells/absent-cells.js';
-import { cellTypesOf } from '../cells/cell-types.js';
 import type { Column } from '../../engine/merged/column.js';
 import { JSON_TEXT } from '../../engine/merged/column-kinds.js';
-import { Unreadable } from './input.js';
-
-/** Whether JavaScript prints a number exactly like this. */
-export const isPrintedNumber = (text: string): boolean =>
-  String(Number(text)) === text && Number.isFinite(Number(text));
-
-const LONG_DIGITS = /\d{16}/;
-const TEXT_OR_NUMBER = /"[^"\\]*(?:\\.[^"\\]*)*"|[-\d][-+.\deE]*/g;
-
-/** Replaces each integer in a JSON text that `JSON.parse` would round. */
-export const replacingLongIntegers = (json: string, replace: (digits: string) => string): string =>
-  LONG_DIGITS.test(json)
-    ? json.replace(TEXT_OR_NUMBER, (token) =>
-        /^-?\d{16,}$/.test(token) && !isPrintedNumber(token) ? replace(token) : token,
-      )
-    : json;
-
-export const roundedIn = ({ name }: Column): Unreadable =>
-  new Unreadable(`${name} has an integer that a number would round: put it in quotes`);
-
-/** Reads the text that SQLite or a CSV file has for a column of lists or objects. */
-export function valueOfJson(column: Column, text: string): unknown {
-  const value = jsonIn(text);
-  if (value === undefined) return new Unreadable(`${column.name} must be JSON, not ${show(text)}`);
-  return replacingLongIntegers(text, () => '') === text ? value : roundedIn(column);
-}
+import { mayBeAbsent } from '../cells/absent-cells.js';
+import { cellTypesOf } from '../cells/cell-types.js';
+import { Unreadable } from '../cells/faults.js';
+import { isPrintedNumber } from '../cells/json-values.js';
+import { accepts } from '../cells/typed-column.js';
 
 /** Returns the value for `column`, which its schema has yet to check. */
 export function converted(column: Column, value: unknown): unknown {
@@ -43,15 +18,11 @@ export function converted(column: Column, value: unknown): unknown {
   return other === value || accepts(column.schema, other) ? other : value;
 }
 
-/** A function of the schema may throw. */
-export const accepts = (schema: Column['schema'], value: unknown): boolean =>
-  orElse(() => schema.safeParse(value).success, false);
-
 const optional = new WeakMap<Column, boolean>();
 
 /** A schema that only converts a missing value, as to the word "undefined", has no default. */
 export function hasDefault(column: Column): boolean {
-  if (!optional.has(column)) optional.set(column, isOptional(column.schema));
+  if (!optional.has(column)) optional.set(column, mayBeAbsent(column.schema));
   return optional.get(column) === true;
 }
 
@@ -81,9 +52,3 @@ function textOfBlob({ name, schema }: Column, bytes: Uint8Array): string | Unrea
     ? new Unreadable(`${name} is a BLOB: declare it as z.base64() or z.hex()`)
     : Buffer.from(bytes).toString(encoding);
 }
-
-/** A column's schema keeps no state, so it can be tried without a value. */
-export const isOptional = (schema: Column['schema']): boolean =>
-  mayBeAbsent(schema) &&
-  (!isPreprocessed(schema) ||
-    orElse(() => !isMadeFromWord(schema, schema.parse(undefined)), false));

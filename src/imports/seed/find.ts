@@ -9,6 +9,7 @@ import { type Entry, openPromise } from 'yauzl';
 import { isError } from '../../base/any-realm.js';
 import { HearsayError, thrownText } from '../../base/errors.js';
 import {
+  checked,
   FoundFiles,
   gunzipped,
   inflated,
@@ -17,6 +18,7 @@ import {
   SQLITE_JOURNALS,
   SQLITE_MAGIC,
   type StoredFile,
+  watchingFile,
 } from '../formats/files.js';
 
 /** Search depth. Unpacked archives need one or two levels. */
@@ -131,7 +133,11 @@ function folderAt(path: string, label: string, names: { left: number }): ImportF
 }
 
 function fileAt(path: string, name: string, label: string, size: number): StoredFile {
-  const stored = (): Iterable<Uint8Array> => readable(piecesOf(path, 0, size), name, label);
+  const expectUnchanged = watchingFile(path);
+  function* stored(): Generator<Uint8Array> {
+    yield* readable(piecesOf(path, 0, size), name, label);
+    expectUnchanged();
+  }
   if (!GZIP.test(name)) {
     return { name, storedBytes: size, bytes: size, stored, content: (pieces) => pieces };
   }
@@ -283,11 +289,12 @@ function fileIn(
     content(stored) {
       const wayOut = 'unpack it, and name the folder that it was unpacked into';
       if (entry.isEncrypted()) throw wrong(`is protected by a password: ${wayOut}`);
-      if (compressionMethod === STORED) return stored;
+      const damaged = (reason: string) => wrong(`is damaged (${reason}): get the zip again`);
+      if (compressionMethod === STORED)
+        return checked(stored, { crc, bytes: uncompressedSize }, damaged);
       if (compressionMethod !== DEFLATED) {
         throw wrong(`uses an unsupported compression method (${compressionMethod}): ${wayOut}`);
       }
-      const damaged = (reason: string) => wrong(`is damaged (${reason}): get the zip again`);
       return inflated(stored, { crc, bytes: uncompressedSize }, damaged);
     },
   };

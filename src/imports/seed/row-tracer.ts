@@ -52,10 +52,10 @@ export class RowTracer {
     this.source = {
       ...source,
       rows: (file, ...rest) => this.#trace(file, () => source.rows(file, ...rest), byLine(file), 1),
-      plainRows: (file, separator) =>
-        this.#trace(file, () => source.plainRows(file, separator), byLine(file)),
-      sqliteRows: (file, table) =>
-        this.#trace(file, () => source.sqliteRows(file, table), byCount(file, table)),
+      plainRows: (file, ...rest) =>
+        this.#trace(file, () => source.plainRows(file, ...rest), byLine(file)),
+      sqliteRows: (file, table, options) =>
+        this.#trace(file, () => source.sqliteRows(file, table, options), byCount(file, table)),
     };
   }
 

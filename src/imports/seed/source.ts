@@ -1,16 +1,14 @@
 /** Presents an import's files as a Source of initial data. */
 
-import { isUtf8 } from 'node:buffer';
 import type { Spool } from '../../base/byte-source.js';
 import { loadSqlJs } from '../../engine/sqlite/sql-engine.js';
-import type { Source, SourceRow } from '../../platform/ports/source.js';
+import type { RecordOptions, Source } from '../../platform/ports/source.js';
 import type { FoundFiles } from '../formats/files.js';
 import { filesOfFolder } from './find.js';
-import { notingOddRows } from '../formats/odd-rows.js';
 import { sqliteRows } from './sqlite-rows.js';
 import { type ImportSummary, tableIn } from './summary.js';
 import { tableRows } from '../formats/table-rows.js';
-import { type TableName, TablePlace, wholeLines } from '../formats/table-text.js';
+import { linesOf, tableText } from '../formats/table-text.js';
 
 /**
  * Opens the folder at `path`; messages call it `label`.
@@ -27,18 +25,23 @@ export async function importSourceOf(
   notice: (sentence: string) => void,
   summary: ImportSummary,
   newSpool: () => Spool,
+  stated: RecordOptions,
 ): Promise<Required<Source>> {
   const engine = await loadSqlJs();
-  const text = sourceOf(files, notice);
+  const text = sourceOf(files, notice, stated);
   return {
     ...text,
+    options: stated,
     notice,
-    rows: (file, ...rest) =>
-      summary.counted(file, notingOddRows(file, text.rows(file, ...rest), notice), 1),
-    plainRows: (file, separator) => summary.counted(file, text.plainRows(file, separator)),
-    sqliteRows(file, table) {
+    rows: (file, ...rest) => summary.counted(file, text.rows(file, ...rest), 1),
+    plainRows: (file, ...rest) => summary.counted(file, text.plainRows(file, ...rest)),
+    sqliteRows(file, table, options) {
       const onTables = (tables: readonly string[]): void => summary.noteTables(file, tables);
-      const rows = sqliteRows(engine, files, file, table, { notice, onTables, newSpool });
+      const rows = sqliteRows(engine, files, file, table, {
+        encoding: stated.encoding ?? options?.encoding,
+        onTables,
+        newSpool,
+      });
       return summary.counted(tableIn(file, table), rows);
     },
   };
@@ -46,46 +49,29 @@ export async function importSourceOf(
 
 type TextSource = Source & Required<Pick<Source, 'has' | 'plainRows' | 'shareRead'>>;
 
-/** `notice` receives assumptions about the files, possibly more than once. */
-export function sourceOf(files: FoundFiles, notice?: (sentence: string) => void): TextSource {
+/** `notice` receives omissions, possibly more than once. `stated` has the options of the command, and no undefined value. */
+export function sourceOf(
+  files: FoundFiles,
+  notice?: (sentence: string) => void,
+  stated: RecordOptions = {},
+): TextSource {
   const { label } = files;
   return {
     label,
+    options: stated,
     ...(notice === undefined ? {} : { notice }),
     has: (file) => files.has(file),
     rows: (file, isHeader, options) =>
-      tableRows(files.chunks(file), { label, file, notice }, isHeader, options ?? {}),
-    plainRows: (file, separator) => plainRows(files.chunks(file), { label, file }, separator),
+      tableRows(files.chunks(file), { label, file, notice }, isHeader, { ...options, ...stated }),
+    *plainRows(file, separator, options) {
+      let line = 0;
+      for (const text of linesOf(
+        tableText(files.chunks(file), { label, file }, stated.encoding ?? options?.encoding),
+      )) {
+        line++;
+        if (text !== '') yield { line, fields: text.split(separator) };
+      }
+    },
     shareRead: () => files.shareRead,
   };
-}
-
-// Older MovieLens files have neither header nor quotes. A line that is not UTF-8 is read as Latin-1.
-
-const LINE_END = /\r?\n/;
-
-function* plainRows(
-  chunks: Iterable<Uint8Array>,
-  name: TableName,
-  separator: string,
-): Generator<SourceRow, void, undefined> {
-  let line = 0;
-  for (const bytes of wholeLines(chunks, new TablePlace(name))) {
-    const isText = isUtf8(bytes);
-    const lines = bytes.toString(isText ? 'utf8' : 'latin1').split(LINE_END);
-    // After the last line end there is nothing, unless the file ends without one.
-    if (lines.at(-1) === '') lines.pop();
-    for (const text of lines) {
-      line += 1;
-      if (text === '') continue;
-      const decoded = isText ? text : repaired(text);
-      yield { line, fields: decoded.split(separator) };
-    }
-  }
-}
-
-/** Decodes a UTF-8 line among Latin-1 lines. */
-function repaired(text: string): string {
-  const bytes = Buffer.from(text, 'latin1');
-  return isUtf8(bytes) ? bytes.toString('utf8') : text;
 }

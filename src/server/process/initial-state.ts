@@ -10,7 +10,7 @@ import { wholeOf } from '../../base/byte-source.js';
 import { digestOf } from '../../base/digest.js';
 import { FatalError, HearsayError, thrownText } from '../../base/errors.js';
 import { orElse } from '../../base/or-else.js';
-import type { Source } from '../../platform/ports/source.js';
+import type { RecordOptions, Source } from '../../platform/ports/source.js';
 import type { Service } from '../../engine/service/define.js';
 import { filesOfFolder, findImportFiles } from '../../imports/seed/find.js';
 import { importSourceOf, sourceOf } from '../../imports/seed/source.js';
@@ -44,9 +44,11 @@ export interface InitialStateWanted {
    * state of `data`, else the shipped folder.
    */
   readonly importFrom: string | null;
+  /** How to read the files, whatever `seed` says. No value is undefined. */
+  readonly options?: RecordOptions;
   /** Reports progress from 0 to 1. Not called if there is nothing to build. */
   readonly onProgress: (done: number) => void;
-  /** Reports what the import assumed about the files, or skipped. */
+  /** Reports what the import has read or skipped. */
   readonly onNotice?: (sentence: string) => void;
 }
 
@@ -199,7 +201,7 @@ const hashNow = (service: Service, state: InitialState): Promise<string> =>
 
 /** Imports a state. Returns `kept` if that was built from the same files. */
 async function imported(
-  { service, onProgress, onNotice }: InitialStateWanted,
+  { service, options = {}, onProgress, onNotice }: InitialStateWanted,
   seeding: Seeding,
   from: string,
   kept: InitialState | null,
@@ -211,7 +213,9 @@ async function imported(
     throw new HearsayError('INVALID', message);
   }
   const files = await findImportFiles(from);
-  if (kept?.readings !== undefined && files.answersLike(kept.readings)) return kept;
+  // With options, the same files may give another state.
+  const hasOptions = Object.keys(options).length > 0;
+  if (!hasOptions && kept?.readings !== undefined && files.answersLike(kept.readings)) return kept;
   onProgress(0);
   const notices = new Set<string>();
   const summary = new ImportSummary(files);
@@ -220,12 +224,12 @@ async function imported(
     (sentence) => notices.add(sentence),
     summary,
     () => seeding.newSpool(),
+    options,
   );
   let built: InitialState;
   try {
     built = await seeding.build(source, onProgress, source.notice);
   } catch (error) {
-    // A wrong guess about a file may be the cause.
     for (const sentence of notices) onNotice?.(sentence);
     const failure =
       error instanceof FatalError ? await seeding.withFailedRow(error, source, files) : error;

@@ -60,6 +60,3 @@ export function exportsOf(
     Object.fromEntries(tables.map((table) => [`${table}.csv`, `SELECT * FROM "${table}"`]))
   );
 }
-
-/** Whether `hearsay import` reads this service's files, and repairs their text. */
-export const isImportable = (service: string): boolean => ['movies', 'hungry'].includes(service);

@@ -80,6 +80,8 @@ export function releaseIn(source: Source): Release {
   const names = OLD_RELEASES.find(({ movies }) => has(movies));
   if (names === undefined) return newest;
   const tables = Object.keys(COLUMNS) as Table[];
+  // Of these releases only ml-10m has tags, and it is UTF-8. ml-100k and ml-1m are Latin-1.
+  const encoding = has('tags.dat') ? 'utf-8' : 'latin1';
   return {
     ...names,
     source: {
@@ -91,7 +93,7 @@ export function releaseIn(source: Source): Release {
         // Every release has movies and ratings.
         const isOptional = table === 'links' || table === 'tags';
         if (old === undefined || (isOptional && !has(file))) return;
-        for (const { line, fields } of plainRows(file, old.separator)) {
+        for (const { line, fields } of plainRows(file, old.separator, { encoding })) {
           yield { line, fields: old.fieldsOf(fields) };
         }
       },

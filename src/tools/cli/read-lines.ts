@@ -1,13 +1,11 @@
 /**
- * Reads piped lines in UTF-8 or UTF-16, with or without a byte order mark, ended by LF, CR LF or CR.
+ * Reads piped lines in UTF-8, or in the encoding of a byte order mark, ended by LF, CR LF or CR.
  * An unreadable line yields an error, so that no input is silently changed or dropped.
  */
 
-import { TextDecoder } from 'node:util';
 import { FatalError, HearsayError } from '../../base/errors.js';
 import { LIMITS } from '../../base/limits.js';
-
-const UTF8 = new TextDecoder('utf-8', { fatal: true });
+import { markedEncoding } from '../../base/text/byte-order-mark.js';
 
 /** An error message quotes this many characters before the invalid byte. */
 const SHOWN_LENGTH = 20;
@@ -19,97 +17,65 @@ const SHOWN_LENGTH = 20;
 export async function* readLines(
   input: AsyncIterable<Uint8Array>,
 ): AsyncGenerator<string | HearsayError> {
-  /** The current line, one character per byte. Null while the rest of an overlong line is skipped. */
+  /** Null while the rest of an overlong line is skipped. */
   let begun: string | null = '';
   try {
-    for await (const bytes of utf8Of(input)) {
-      const [first = '', ...others] = bytes.split(/[\r\n]/);
+    for await (const text of decoded(input)) {
+      const [first = '', ...others] = text.split(/[\r\n]/);
       if (begun !== null) begun += first;
       for (const next of others) {
-        if (begun !== null) yield readLine(begun);
+        if (begun !== null) yield checked(begun);
         begun = next;
       }
       if (begun === null || begun.length <= LIMITS.lineBytes) continue;
-      yield readLine(begun);
+      yield checked(begun);
       begun = null;
     }
   } catch (error) {
-    if (!(error instanceof HearsayError)) {
-      throw new FatalError(`the input cannot be read: ${String(error)}`, { cause: error });
-    }
-    yield error;
-    return;
+    throw new FatalError(`the input cannot be read: ${String(error)}`, { cause: error });
   }
-  if (begun !== null) yield readLine(begun);
+  if (begun !== null) yield checked(begun);
 }
 
 /** Reads the whole input, with its line ends. Throws HearsayError if it is unreadable, or longer than a line may be. */
 export async function readText(input: AsyncIterable<Uint8Array>): Promise<string> {
-  let bytes = '';
-  for await (const piece of utf8Of(input)) {
-    bytes += piece;
-    if (bytes.length > LIMITS.lineBytes)
-      throw new HearsayError('TOO_LARGE', `the input has more than ${LIMITS.lineBytes} bytes`);
-  }
-  const text = readLine(bytes, 'the input');
+  let whole = '';
+  for await (const piece of decoded(input)) if ((whole += piece).length > LIMITS.lineBytes) break;
+  const text = checked(whole, 'the input');
   if (text instanceof HearsayError) throw text;
   return text;
 }
 
-/** Converts the input to UTF-8, and yields it as one character per byte. */
-async function* utf8Of(input: AsyncIterable<Uint8Array>): AsyncGenerator<string> {
-  let begin = Buffer.alloc(0);
-  let decoder: TextDecoder | null | undefined;
+async function* decoded(input: AsyncIterable<Uint8Array>): AsyncGenerator<string> {
+  let held = Buffer.alloc(0);
+  let decoder: InstanceType<typeof TextDecoder> | undefined;
   for await (const chunk of input) {
-    begin = Buffer.concat([begin, chunk]);
-    if (decoder === undefined && begin.length < 2) continue;
-    decoder ??= utf16Decoder(begin);
-    yield (decoder === null ? begin : utf8From(decoder, begin)).toString('latin1');
-    begin = Buffer.alloc(0);
+    held = Buffer.concat([held, chunk]);
+    if (decoder === undefined && held.length < 2) continue;
+    decoder ??= new TextDecoder(markedEncoding(held));
+    yield decoder.decode(held, { stream: true });
+    held = Buffer.alloc(0);
   }
-  yield (decoder ? utf8From(decoder) : begin).toString('latin1');
+  yield (decoder ?? new TextDecoder()).decode(held);
 }
 
-/** Detects UTF-16 by its mark, or by a zero byte: an operation's name starts with an ASCII letter. */
-function utf16Decoder([first, second]: Uint8Array): TextDecoder | null {
-  const options = { fatal: true };
-  if ((first === 0xff && second === 0xfe) || (first !== 0 && second === 0)) {
-    return new TextDecoder('utf-16le', options);
-  }
-  if ((first === 0xfe && second === 0xff) || (first === 0 && second !== 0)) {
-    return new TextDecoder('utf-16be', options);
-  }
-  return null;
-}
-
-/** Converts a chunk of UTF-16 to UTF-8. Without `bytes`, flushes the decoder. */
-function utf8From(decoder: TextDecoder, bytes?: Uint8Array): Buffer {
-  try {
-    return Buffer.from(decoder.decode(bytes, { stream: bytes !== undefined }));
-  } catch {
-    const message =
-      'the input begins as UTF-16 but is not valid UTF-16 throughout; save it as UTF-8';
-    throw new HearsayError('INVALID', message);
-  }
-}
-
-function readLine(bytes: string, what = 'the line'): string | HearsayError {
-  if (bytes.length > LIMITS.lineBytes) {
-    return new HearsayError('TOO_LARGE', `a line has more than ${LIMITS.lineBytes} bytes`);
-  }
-  const buffer = Buffer.from(bytes, 'latin1');
-  let line: string;
-  try {
-    line = UTF8.decode(buffer);
-  } catch {
-    const before = buffer.toString().split('\uFFFD', 1)[0] ?? '';
-    const message =
-      `${what} is not UTF-8 after ${JSON.stringify(before.slice(-SHOWN_LENGTH))}: save it as UTF-8, ` +
-      'or convert it, as with: iconv -f WINDOWS-1252 -t UTF-8';
-    return new HearsayError('INVALID', message);
-  }
-  const zero = line.indexOf('\0');
-  if (zero < 0) return line;
-  const message = `${what} has a zero byte at column ${zero + 1}, as text in UTF-16 has; save it as UTF-8`;
-  return new HearsayError('INVALID', message);
+/** The decoder puts U+FFFD for invalid bytes, so that only their line fails. */
+function checked(text: string, what = 'the line'): string | HearsayError {
+  if (Buffer.byteLength(text) > LIMITS.lineBytes)
+    return new HearsayError(
+      'TOO_LARGE',
+      `${what === 'the line' ? 'a line' : what} has more than ${LIMITS.lineBytes} bytes`,
+    );
+  const at = text.search(/[\0\ufffd]/);
+  // Each of two joined files may begin with a mark.
+  if (at < 0) return text.replace(/^\ufeff/, '');
+  const before = JSON.stringify(text.slice(0, at).slice(-SHOWN_LENGTH));
+  const [problem, encoding] =
+    text[at] === '\0'
+      ? ['has a zero byte, as UTF-16 has,', 'UTF-16LE']
+      : ['is not UTF-8', 'WINDOWS-1252'];
+  return new HearsayError(
+    'INVALID',
+    `${what} ${problem} after ${before}: save it as UTF-8, or convert it, as with: iconv -f ${encoding} -t UTF-8`,
+  );
 }

@@ -9,7 +9,8 @@ import {
   usageError,
   type Values,
 } from '../../platform/flags/options.js';
-import { listOf, oneOf, valueType } from '../../platform/flags/values.js';
+import { listOf, oneOf, text, valueType, wholeNumber } from '../../platform/flags/values.js';
+import type { RecordOptions } from '../../platform/ports/source.js';
 import type { Service } from '../../engine/service/define.js';
 import { DEFAULT_ADMINISTRATOR, DEFAULT_SERVICE, SERVICE } from '../../server/flags.js';
 import { patiently } from '../../server/files/patience.js';
@@ -29,6 +30,34 @@ const rename = valueType('OLD=NEW or TABLE.OLD=NEW', (typed): Rename | undefined
   return from === undefined || to === undefined ? undefined : { from, to };
 });
 
+const separator = valueType('one sign, or tab', (typed) =>
+  ['tab', '\\t'].includes(typed) ? '\t' : /^[^"\r\n]$/.exec(typed)?.[0],
+);
+
+/** Each decides what a file leaves open. */
+const READING = {
+  encoding: flag('--encoding NAME', 'the encoding of text that is not UTF-8, such as windows-1252'),
+  separator: flag('--separator SIGN', 'the sign between the cells of CSV files, or tab', separator),
+  quotes: flag(
+    '--quotes',
+    'how a quoted cell writes a quote; none if every quote is text',
+    oneOf(['double', 'backslash', 'none']),
+  ),
+  header: flag('--header LINE', "the number of the header's line", wholeNumber(1, 1_000_000)),
+  totals: flag('--totals', 'what to do with rows that look like totals', oneOf(['skip', 'keep'])),
+  decimal: flag('--decimal SIGN', 'the decimal sign in CSV files: . or ,', oneOf(['.', ','])),
+  dates: flag('--dates', 'the order of dates in CSV files', oneOf(['day-first', 'month-first'])),
+  null: flag(
+    '--null TEXT',
+    "the cell that stands for no value, such as NULL; '' if only an empty cell does",
+  ),
+  ignore: flag(
+    '--ignore COLUMN,…',
+    'leave out each COLUMN or TABLE.COLUMN; * for all that fill nothing',
+    listOf(text),
+  ),
+};
+
 const FOR_RUNNING_CLUSTER = {
   table: flag('--table NAME', 'fill only this table'),
   renames: flag(
@@ -36,8 +65,6 @@ const FOR_RUNNING_CLUSTER = {
     'the declared name for a table, a COLUMN or a TABLE.COLUMN of the files',
     listOf(rename),
   ),
-  decimal: flag('--decimal SIGN', 'the decimal sign in CSV files: . or ,', oneOf(['.', ','])),
-  dates: flag('--dates', 'the order of dates in CSV files', oneOf(['day-first', 'month-first'])),
   files: flag('--files DIR', 'also store the files that "hearsay export --files" has written'),
   isDryRun: toggle('--dry-run', 'check the rows, and write nothing'),
   user: flag(
@@ -51,6 +78,7 @@ const OPTIONS = {
   folder: argument('DIR|FILE', 'the folder or file to import').required(),
   service: SERVICE.default(DEFAULT_SERVICE),
   data: flag('--data DIR', 'build the initial state of a future cluster in this data folder'),
+  ...READING,
   ...FOR_RUNNING_CLUSTER,
 };
 
@@ -84,16 +112,21 @@ export const importCommand = command({
     const service = await loadService(options.service);
     return options.data === undefined
       ? fillRunningCluster(service, options, surroundings)
-      : buildInitialState(service, options.folder, options.data, surroundings);
+      : buildInitialState(service, options, options.data, surroundings);
   },
 });
+
+const readingIn = (options: ImportOptions): RecordOptions =>
+  Object.fromEntries(
+    Object.entries(options).filter(([name, value]) => name in READING && value !== undefined),
+  );
 
 function fillRunningCluster(
   { name, recording }: Service,
   options: ImportOptions,
   surroundings: Surroundings,
 ): Promise<number> {
-  const { folder: path, service, table, renames = [], decimal, dates, files, isDryRun } = options;
+  const { folder: path, service, table, renames = [], files, isDryRun } = options;
   const tables = recording.tables;
   if (tables.size === 0)
     throw usageError(
@@ -103,7 +136,7 @@ function fillRunningCluster(
   const { user = hasToken ? '' : DEFAULT_ADMINISTRATOR } = options;
   const request = {
     ...{ path, service: name, tables, table, renames, isDryRun },
-    notation: { ...(decimal && { decimal }), ...(dates && { dates }) },
+    notation: readingIn(options),
   };
   return printAnswer(
     {
@@ -138,15 +171,17 @@ function fillRunningCluster(
 
 async function buildInitialState(
   service: Service,
-  folder: string,
+  options: ImportOptions,
   data: string,
   { stdout, stderr }: Surroundings,
 ): Promise<number> {
+  const { folder } = options;
   const { stateHash, database } = await showingProgress(folder, stderr, (onProgress) =>
     prepareInitialState({
       service,
       data: resolve(data),
       importFrom: folder,
+      options: readingIn(options),
       onProgress,
       onNotice: new Notices(stderr).say,
     }),

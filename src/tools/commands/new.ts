@@ -84,6 +84,10 @@ export const newCommand = command({
     folder: argument('NAME', 'the name of the project').required(),
     app: toggle('--app', 'create a TypeScript application with a React page that loads offline'),
     from: flag('--from FILE', "declare the tables of this SQLite file in the project's service"),
+    allowsLosses: toggle(
+      '--allow-losses',
+      'with --from, write a comment for each rule that the service lacks, instead of refusing',
+    ),
   },
 
   check: (_, given) =>
@@ -94,12 +98,13 @@ export const newCommand = command({
       "create both projects, and copy the tables into the application's service",
     ),
 
-  async run({ folder, app, from }, { stdout }) {
+  async run({ folder, app, from, allowsLosses }, { stdout }) {
     const path = resolve(folder);
     const name = basename(path);
     const template = app ? APPLICATION : from === undefined ? SERVICE : FROM_DATABASE;
     checkName(name, template);
-    const derived = from === undefined ? null : await projectFromDatabase(name, from, path);
+    const derived =
+      from === undefined ? null : await projectFromDatabase(name, from, path, allowsLosses);
     const files = {
       ...(derived?.files ?? exampleAs(name, template)),
       ...projectFiles(name, path, template),

@@ -4,7 +4,7 @@ import { basename, relative } from 'node:path';
 import { HearsayError } from '../../base/errors.js';
 import { counted } from '../../base/text/phrases.js';
 import { printable } from '../../base/text/printable.js';
-import { keyOf } from '../../imports/cells/table.js';
+import { closestTo, entryFor, keyOf } from '../../imports/cells/headings.js';
 import { readOldSchema } from './old-schema.js';
 import { type PlannedTable, planTables } from './planned-tables.js';
 import { serviceText } from './service-text.js';
@@ -17,11 +17,12 @@ interface DatabaseProject {
   readonly importLine: string;
 }
 
-/** Throws HearsayError INVALID unless `file` is an SQLite file with tables. `folder` is the project's. */
+/** Throws HearsayError INVALID unless `file` is an SQLite file with tables. `folder` is the project's. Without `allowsLosses`, the tables must keep their meaning. */
 export async function projectFromDatabase(
   name: string,
   file: string,
   folder: string,
+  allowsLosses: boolean,
 ): Promise<DatabaseProject> {
   const { tables, others } = await inSqliteFile(file, (database) => {
     const schema = readOldSchema(database);
@@ -29,14 +30,24 @@ export async function projectFromDatabase(
   });
   if (tables.length === 0)
     throw new HearsayError('INVALID', `${file} has no tables: name another file, or omit --from`);
-  const renames = tables.flatMap(renamesOf).join();
+  const losses = tables.flatMap((table) => table.losses);
+  if (losses.length > 0 && !allowsLosses) {
+    const remedy = `change the database, or pass --allow-losses and replace each "Lost" comment in ${name}.js`;
+    throw new HearsayError(
+      'INVALID',
+      `the service would not keep the meaning of ${file}, so nothing was created: ${remedy}. ${losses.map((loss, at) => `(${at + 1}) ${loss.replace(/\s+/g, ' ')}.`).join(' ')}`,
+    );
+  }
+  const renames = tables.flatMap((table) => renamesOf(table, tables)).join();
+  const ignored = tables.flatMap(ignoredIn).join();
   const importLine = [
     `npx hearsay import ${shellWord(relative(folder, file))} --service ${name}.js`,
-    ...(renames === '' ? [] : [`--map ${renames}`]),
+    ...(renames === '' ? [] : [`--map ${shellWord(renames)}`]),
+    ...(ignored === '' ? [] : [`--ignore ${shellWord(ignored)}`]),
   ].join(' ');
   const service = serviceText(name, basename(file), tables, others);
-  const losses = service.match(/^ *\/\/ Left out: /gm)?.length ?? 0;
-  const lost = losses === 0 ? '' : `, and ${counted(losses, 'comment')} on what was left out`;
+  const comments = service.match(/^ *\/\/ (?:Left out|Lost): /gm)?.length ?? 0;
+  const lost = comments === 0 ? '' : `, and ${counted(comments, 'comment')} on what was left out`;
   return {
     files: { [`${name}.js`]: service, 'README.md': readme(name, printable(importLine)) },
     summary: `${name}.js has ${counted(tables.length, 'table')}${lost}.`,
@@ -44,19 +55,47 @@ export async function projectFromDatabase(
   };
 }
 
-/** An import compares only letters and digits. So the entries need no other signs of the old names, and no quotes. */
-function renamesOf({ old, name, key, columns }: PlannedTable): string[] {
-  const entry = (prefix: string, from: string, to: string): string[] =>
-    keyOf(from) === keyOf(to) ? [] : [`${prefix}${keyOf(from)}=${to}`];
-  return [
-    ...entry('', old.name, name),
-    ...[...key, ...columns].flatMap((column) => entry(`${name}.`, column.oldName, column.name)),
-  ];
+/** Returns an entry for each old name that would not find its new name. */
+function renamesOf(table: PlannedTable, all: readonly PlannedTable[]): string[] {
+  const { old, name, key, columns } = table;
+  const headings = old.columns.map((column) => column.name);
+  const names = [...key, ...columns].map((column) => column.name);
+  const isFound =
+    closestTo(
+      old.name,
+      all.map((each) => each.name),
+    ) === name &&
+    closestTo(
+      name,
+      all.map((each) => each.old.name),
+    ) === old.name;
+  const entries = [...key, ...columns].flatMap((column) => {
+    if (column.old === null)
+      return column.oldName === column.name ? [] : `${name}.${column.oldName}=${column.name}`;
+    if (
+      closestTo(column.oldName, names) === column.name &&
+      closestTo(column.name, headings) === column.oldName
+    )
+      return [];
+    return `${name}.${entryFor(headings, headings.indexOf(column.oldName))}=${column.name}`;
+  });
+  return isFound
+    ? entries
+    : [`${/[,=]/.test(old.name) ? keyOf(old.name) : old.name}=${name}`, ...entries];
+}
+
+function ignoredIn({ old, name, key, columns }: PlannedTable): string[] {
+  const headings = old.columns.map((column) => column.name);
+  return old.columns.flatMap((column, at) =>
+    [...key, ...columns].some((each) => each.old === column)
+      ? []
+      : `${name}.${entryFor(headings, at)}`,
+  );
 }
 
 function shellWord(path: string): string {
-  const word = path.startsWith('-') ? `./${path}` : path;
-  if (/^[\p{L}\p{N}_./-]+$/u.test(word)) return word;
+  const word = /^[-#]/.test(path) ? `./${path}` : path;
+  if (/^[\p{L}\p{N}_./,=#-]+$/u.test(word)) return word;
   return process.platform === 'win32' ? `"${word}"` : `'${word.replaceAll("'", String.raw`'\''`)}'`;
 }
 

@@ -1,11 +1,21 @@
 /** Describes the tables of an existing SQLite database, and the values that they hold. */
 
-import { quoted } from '../../engine/sql/schema.js';
+import { MERGED_MARK } from '../../engine/merged/stored-layout.js';
+import { quoted, RESERVED_PREFIX } from '../../engine/sql/schema.js';
 import { type Piece, piecesOf } from '../../engine/sql/syntax.js';
 import type { Database, SqlValue } from '../../platform/ports/database.js';
 
 /** SQLite's storage classes, with the values that need another schema apart. */
-export type ValueClass = 'null' | 'bit' | 'integer' | 'huge' | 'real' | 'text' | 'blob' | 'file';
+export type ValueClass =
+  | 'null'
+  | 'bit'
+  | 'integer'
+  | 'huge'
+  | 'real'
+  | 'empty'
+  | 'text'
+  | 'blob'
+  | 'file';
 
 /** A longer BLOB counts as a file, because its row might fit into no update. */
 const BLOB_BYTES = 64 * 1024;
@@ -20,6 +30,8 @@ export interface OldColumn {
   /** Undefined unless the default is a constant. */
   readonly constant: SqlValue | undefined;
   readonly classes: ReadonlySet<ValueClass>;
+  /** Null for BINARY, which compares as hearsay does. */
+  readonly collation: string | null;
 }
 
 export interface OldIndex {
@@ -27,6 +39,9 @@ export interface OldIndex {
   /** Null if the index has an expression or a condition. */
   readonly columns: readonly string[] | null;
   readonly sql: string | null;
+  /** The columns that the index does not compare exactly, as in "mail COLLATE NOCASE". */
+  readonly collated: readonly string[];
+  readonly isKey: boolean;
 }
 
 export interface OldForeignKey {
@@ -35,24 +50,31 @@ export interface OldForeignKey {
   /** Null if the key refers to the parent's primary key without naming its columns. */
   readonly parentColumns: readonly string[] | null;
   readonly onDelete: string;
-  readonly onUpdate: string;
 }
 
-export interface OldTable {
+export interface OldCheck {
+  readonly sql: string;
+  readonly condition: readonly Piece[];
+}
+
+export interface OldObject {
   readonly name: string;
+  readonly sql: string;
+}
+
+export interface OldTable extends OldObject {
   readonly columns: readonly OldColumn[];
   readonly key: readonly string[];
   readonly indexes: readonly OldIndex[];
   readonly foreignKeys: readonly OldForeignKey[];
-  /** The CHECK and COLLATE clauses, as SQL. */
-  readonly clauses: readonly string[];
-  readonly triggers: readonly string[];
+  readonly checks: readonly OldCheck[];
+  readonly triggers: readonly OldObject[];
 }
 
 export interface OldSchema {
   readonly tables: readonly OldTable[];
-  /** Views and virtual tables, as in "the view sales". */
-  readonly others: readonly string[];
+  /** Views and virtual tables. */
+  readonly others: readonly OldObject[];
   /** Counts the rows whose values in `columns` no row of `parent` has in its key. */
   countOrphans(table: OldTable, columns: readonly string[], parent: OldTable): number;
 }
@@ -60,26 +82,42 @@ export interface OldSchema {
 const OBJECTS = String.raw`SELECT name, type, sql FROM sqlite_schema
   WHERE type IN ('table', 'view') AND name NOT LIKE 'sqlite\_%' ESCAPE '\' ORDER BY rowid`;
 
-/** The tables in which SQLite's modules for text search and R-trees keep the data of a virtual table. */
-const SHADOW =
-  /^(.*)_(?:config|content|data|docsize|idx|node|parent|rowid|segdir|segments|stat)$/is;
+/** For each of SQLite's modules, the endings of the tables that hold the data of a virtual table. */
+const SHADOWS: readonly (readonly [module: RegExp, endings: string])[] = [
+  [/^fts5$/, 'config content data docsize idx'],
+  [/^fts[34]$/, 'content docsize segdir segments stat'],
+  [/^(?:rtree|geopoly)/, 'node parent rowid'],
+];
+
+/** With the option `content`, the text lies in a table of the user, whatever its name. */
+function shadowsOf({ name, sql }: OldObject): string[] {
+  const pieces = piecesOf(sql);
+  const at = pieces.findIndex(({ word }) => word === 'using');
+  const options = pieces[at + 2]?.inside ?? [];
+  const hasOwnContent = !options.some(
+    ({ word }, index) => word === 'content' && options[index + 1]?.word === '=',
+  );
+  const endings =
+    SHADOWS.find(([module]) => module.test(pieces[at + 1]?.word ?? ''))?.[1].split(' ') ?? [];
+  return endings
+    .filter((ending) => ending !== 'content' || hasOwnContent)
+    .map((ending) => `${name}_${ending}`);
+}
 
 const CONSTANT = /^(?:[-+]?[\d.]+(?:e[-+]?\d+)?|'(?:[^']|'')*'|null|true|false)$/i;
 
 export function readOldSchema(db: Database): OldSchema {
-  const objects = db.all<{ name: string; type: string; sql: string }>(OBJECTS);
-  const views = objects.filter(({ type }) => type === 'view');
+  const all = db.all<{ name: string; type: string; sql: string }>(OBJECTS);
+  const isExport = all.some(({ sql }) => sql.includes(`CONSTRAINT ${MERGED_MARK} `));
+  const objects = all.filter(({ name }) => !isExport || !RESERVED_PREFIX.test(name));
   const virtual = objects.filter(({ sql }) => piecesOf(sql)[1]?.word === 'virtual');
-  const isShadow = (name: string): boolean =>
-    virtual.some((table) => table.name === SHADOW.exec(name)?.[1]);
+  const others = objects.filter((each) => each.type === 'view' || virtual.includes(each));
+  const shadows = virtual.flatMap(shadowsOf);
   return {
     tables: objects
-      .filter((each) => !views.includes(each) && !virtual.includes(each) && !isShadow(each.name))
+      .filter((each) => !others.includes(each) && !shadows.includes(each.name))
       .map(({ name, sql }) => tableOf(db, name, sql)),
-    others: [
-      ...views.map(({ name }) => `the view ${name}`),
-      ...virtual.map(({ name }) => `the virtual table ${name}`),
-    ],
+    others,
     countOrphans(table, columns, parent) {
       const filled = columns.map((name) => `c.${quoted(name)} IS NOT NULL`);
       // hearsay compares exactly, whatever collation the old column has.
@@ -106,10 +144,13 @@ interface ColumnInfo {
 function tableOf(db: Database, name: string, sql: string): OldTable {
   const infos = db.all<ColumnInfo>('SELECT * FROM pragma_table_xinfo(?)', [name]);
   const classes = classesIn(db, name, infos);
+  const definitions = piecesOf(sql).find(({ word }) => word === '(')?.inside ?? [];
+  const collations = collationsIn(sql, definitions);
   const triggers =
-    "SELECT name FROM sqlite_schema WHERE type = 'trigger' AND tbl_name = ? COLLATE NOCASE";
+    "SELECT name, sql FROM sqlite_schema WHERE type = 'trigger' AND tbl_name = ? COLLATE NOCASE";
   return {
     name,
+    sql,
     columns: infos.map((info, at) => ({
       name: info.name,
       declaredType: info.type,
@@ -120,6 +161,7 @@ function tableOf(db: Database, name: string, sql: string): OldTable {
         ? db.get(`SELECT ${info.dflt_value} AS value`)?.['value']
         : undefined,
       classes: classes[at] ?? new Set(),
+      collation: collations[at] ?? null,
     })),
     key: infos
       .filter(({ pk }) => pk > 0)
@@ -127,8 +169,13 @@ function tableOf(db: Database, name: string, sql: string): OldTable {
       .map((info) => info.name),
     indexes: indexesOf(db, name),
     foreignKeys: foreignKeysOf(db, name),
-    clauses: clausesIn(sql, piecesOf(sql).find(({ word }) => word === '(')?.inside ?? []),
-    triggers: db.all<{ name: string }>(triggers, [name]).map((trigger) => trigger.name),
+    checks: definitions.flatMap(({ word, start }, at) => {
+      const next = definitions[at + 1];
+      return word === 'check' && next
+        ? { sql: sql.slice(start, next.end), condition: next.inside }
+        : [];
+    }),
+    triggers: db.all<{ name: string; sql: string }>(triggers, [name]),
   };
 }
 
@@ -141,9 +188,11 @@ function classesIn(
   const limit = Number.MAX_SAFE_INTEGER;
   const lists = columns.map(({ name }, at) => {
     const value = quoted(name);
+    // The sums need no collation, which may be unknown here.
     return `group_concat(DISTINCT CASE WHEN typeof(${value}) = 'blob' AND length(${value}) > ${BLOB_BYTES} THEN 'file'
+      WHEN typeof(${value}) = 'text' AND length(${value}) = 0 THEN 'empty'
       WHEN typeof(${value}) != 'integer' THEN typeof(${value})
-      WHEN ${value} IN (0, 1) THEN 'bit' WHEN ${value} BETWEEN -${limit} AND ${limit} THEN 'integer'
+      WHEN ${value} + 0 IN (0, 1) THEN 'bit' WHEN ${value} + 0 BETWEEN -${limit} AND ${limit} THEN 'integer'
       ELSE 'huge' END) AS c${at}`;
   });
   const row = db.get<Record<string, string | null>>(`SELECT ${lists.join()} FROM ${quoted(table)}`);
@@ -151,23 +200,38 @@ function classesIn(
 }
 
 function indexesOf(db: Database, table: string): OldIndex[] {
-  const list = `SELECT i.name, "unique", partial, sql FROM pragma_index_list(?) i
-    LEFT JOIN sqlite_schema s ON s.name = i.name AND s.type = 'index' WHERE origin != 'pk' ORDER BY seq DESC`;
-  type Listed = { name: string; unique: number; partial: number; sql: string | null };
-  return db.all<Listed>(list, [table]).map(({ name, unique, partial, sql }) => {
-    const names = db
-      .all<{ name: string | null }>('SELECT name FROM pragma_index_info(?) ORDER BY seqno', [name])
-      .map((column) => column.name);
-    const isPlain = partial === 0 && !names.includes(null);
-    return { isUnique: unique === 1, columns: isPlain ? (names as string[]) : null, sql };
+  const list = `SELECT i.name, "unique", partial, origin, sql FROM pragma_index_list(?) i
+    LEFT JOIN sqlite_schema s ON s.name = i.name AND s.type = 'index' ORDER BY seq DESC`;
+  type Listed = {
+    name: string;
+    unique: number;
+    partial: number;
+    origin: string;
+    sql: string | null;
+  };
+  return db.all<Listed>(list, [table]).map(({ name, unique, partial, origin, sql }) => {
+    const terms = db.all<{ name: string | null; coll: string }>(
+      'SELECT name, coll FROM pragma_index_xinfo(?) WHERE key ORDER BY seqno',
+      [name],
+    );
+    const names = terms.map((term) => term.name);
+    return {
+      isUnique: unique === 1,
+      isKey: origin === 'pk',
+      columns: partial === 0 && !names.includes(null) ? (names as string[]) : null,
+      collated: terms.flatMap((term) =>
+        /^binary$/i.test(term.coll) ? [] : `${term.name} COLLATE ${term.coll}`,
+      ),
+      sql,
+    };
   });
 }
 
 function foreignKeysOf(db: Database, table: string): OldForeignKey[] {
-  const keys = `SELECT "table" AS parent, on_delete AS onDelete, on_update AS onUpdate,
+  const keys = `SELECT "table" AS parent, on_delete AS onDelete,
       json_group_array("from" ORDER BY seq) AS own, json_group_array("to" ORDER BY seq) AS theirs
     FROM pragma_foreign_key_list(?) GROUP BY id ORDER BY id DESC`;
-  type Listed = Record<'parent' | 'onDelete' | 'onUpdate' | 'own' | 'theirs', string>;
+  type Listed = Record<'parent' | 'onDelete' | 'own' | 'theirs', string>;
   return db.all<Listed>(keys, [table]).map(({ own, theirs, ...rest }) => {
     const parentColumns = JSON.parse(theirs) as (string | null)[];
     return {
@@ -178,18 +242,14 @@ function foreignKeysOf(db: Database, table: string): OldForeignKey[] {
   });
 }
 
-/** `pieces` are the definitions between the parentheses of CREATE TABLE. */
-function clausesIn(sql: string, pieces: readonly Piece[]): string[] {
-  const textOf = (from?: Piece, to?: Piece): string => sql.slice(from?.start, to?.end);
-  let first = pieces[0];
-  return pieces.flatMap((piece, at) => {
+/** Returns each column's collation. `pieces` are the definitions between the parentheses of CREATE TABLE. */
+function collationsIn(sql: string, pieces: readonly Piece[]): (string | null)[] {
+  const collations: (string | null)[] = [null];
+  for (const [at, { word }] of pieces.entries()) {
     const next = pieces[at + 1];
-    if (piece.word === ',') first = next;
-    if (piece.word === 'check') return textOf(piece, next);
-    if (piece.word === 'collate') return `${textOf(piece, next)} of ${textOf(first, first)}`;
-    const isKeyList = ['unique', 'key'].includes(piece.word) && next?.word === '(';
-    return isKeyList && next.inside.some(({ word }) => word === 'collate')
-      ? `the collation in ${textOf(piece, next)}`
-      : [];
-  });
+    if (word === ',') collations.push(null);
+    if (word === 'collate' && next?.word !== 'binary')
+      collations[collations.length - 1] = sql.slice(next?.start, next?.end);
+  }
+  return collations;
 }

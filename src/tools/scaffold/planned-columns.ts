@@ -6,11 +6,14 @@ import type { OldColumn, ValueClass } from './old-schema.js';
 export type ColumnType = 'string' | 'int' | 'number' | 'boolean' | 'base64';
 
 export interface PlannedColumn {
+  /** Null for SQLite's hidden key. */
+  readonly old: OldColumn | null;
   readonly oldName: string;
   readonly name: string;
   readonly type: ColumnType;
-  /** As source code. */
-  readonly schema: string;
+  /** The calls that follow the type, as source code. */
+  readonly refinements: string[];
+  readonly ending: string;
   readonly notes: readonly string[];
 }
 
@@ -37,11 +40,23 @@ export function typeOf({ declaredType, classes }: OldColumn, isId = false): Colu
   if (classes.has('file')) return null;
   if (classes.has('blob'))
     return [...classes].every((kind) => kind === 'blob' || kind === 'null') ? 'base64' : null;
-  if (classes.has('text') || classes.has('huge')) return 'string';
+  if (classes.has('text') || classes.has('empty') || classes.has('huge')) return 'string';
   const needed = NUMERIC.findLastIndex(([, kind]) => classes.has(kind));
   if (needed < 0) return declared === undefined ? 'string' : declared;
   const least = NUMERIC.findIndex(([type]) => type === (declared ?? 'int'));
   return NUMERIC[Math.max(needed, least)]?.[0] ?? 'number';
+}
+
+/** Explains how the values would compare differently as one type, or returns null. */
+export function changeOfMeaning({ classes }: OldColumn): string | null {
+  if (classes.has('huge'))
+    return 'has integers beyond 2^53, which become text, and then sort as text';
+  if (!NUMERIC.some(([, kind]) => classes.has(kind))) return null;
+  if (classes.has('text'))
+    return 'has both text and numbers, so the numbers become text: give its values one type';
+  return classes.has('empty')
+    ? 'has empty text among its numbers, so the numbers become text: set those values to NULL'
+    : null;
 }
 
 export function plannedColumn(
@@ -50,11 +65,8 @@ export function plannedColumn(
   type: ColumnType,
   isKey: boolean,
 ): PlannedColumn {
-  const { classes, fallback, constant, isGenerated, isNotNull } = old;
+  const { classes, collation, fallback, constant, isGenerated, isNotNull } = old;
   const notes: string[] = [];
-  if (classes.has('huge')) notes.push('text, because a JavaScript number would round its integers');
-  else if (type === 'string' && NUMERIC.some(([, kind]) => classes.has(kind)))
-    notes.push('has both text and numbers, and the numbers become text');
   if (type === 'base64') notes.push('had bytes, which become text');
   if (isGenerated) notes.push('was generated: compute it in your updates');
   const literal = isKey ? undefined : literalOf(constant, type);
@@ -67,7 +79,8 @@ export function plannedColumn(
         ? ''
         : '.nullish()'
       : `${isRequired ? '' : '.nullable()'}.default(${literal})`;
-  return { oldName: old.name, name, type, schema: `z.${type}()${ending}`, notes };
+  if (collation !== null) notes.push(`had COLLATE ${collation}: ask for its order in your queries`);
+  return { old, oldName: old.name, name, type, refinements: [], ending, notes };
 }
 
 /** Returns undefined if the type has no such value. */

@@ -1,8 +1,11 @@
-/** Turns the tables of an SQLite database into declared tables that accept all their rows. Notes name what is lost. */
+/** Turns the tables of an SQLite database into declared tables that accept all their rows. It lists each rule or meaning that they lose. */
 
 import { RESERVED_PREFIX } from '../../engine/sql/schema.js';
+import { callsIn, piecesOf } from '../../engine/sql/syntax.js';
+import { rowidIn } from '../../imports/rows/names.js';
 import type { OldForeignKey, OldSchema, OldTable } from './old-schema.js';
-import { type PlannedColumn, plannedColumn, typeOf } from './planned-columns.js';
+import { refinementsOf } from './planned-checks.js';
+import { changeOfMeaning, type PlannedColumn, plannedColumn, typeOf } from './planned-columns.js';
 
 export interface PlannedReference {
   readonly columns: readonly string[];
@@ -18,7 +21,10 @@ export interface PlannedTable {
   readonly unique: (readonly string[])[];
   readonly indexes: (readonly string[])[];
   readonly references: PlannedReference[];
+  /** Differences that let no wrong row in. */
   readonly notes: string[];
+  /** Rules, values and orders that the declared table lacks. */
+  readonly losses: string[];
 }
 
 /** SQLite's hidden key of a table, which an import can read like a column. */
@@ -31,11 +37,12 @@ export function planTables(schema: OldSchema): readonly PlannedTable[] {
   for (const table of tables) {
     addIndexes(table);
     for (const foreignKey of table.old.foreignKeys) addReference(table, foreignKey, tables, schema);
-    const { clauses, triggers } = table.old;
-    table.notes.push(
-      ...clauses.map((clause) => `Left out: ${clause}`),
-      ...triggers.map((name) => `Left out: the trigger ${name}`),
-    );
+    addChecks(table);
+    for (const { name, sql } of table.old.triggers)
+      if (callsIn(piecesOf(sql)).some((call) => call.name === 'raise'))
+        table.losses.push(
+          `${table.old.name} has the trigger ${name}, which refuses rows: refuse them in your updates`,
+        );
   }
   return tables;
 }
@@ -60,7 +67,7 @@ function validNames(oldNames: readonly string[], kind: 'table' | 'column'): stri
 }
 
 function withColumns(old: OldTable, name: string): PlannedTable {
-  const notes: string[] = [];
+  const losses: string[] = [];
   const hasKey =
     old.key.length > 0 &&
     old.columns.every(
@@ -74,14 +81,22 @@ function withColumns(old: OldTable, name: string): PlannedTable {
     const isKey = hasKey && old.key.includes(column.name);
     const refers = old.foreignKeys.some(({ columns }) => columns.includes(column.name));
     const type = typeOf(column, isKey || refers);
-    if (type !== null) return plannedColumn(column, names[at] ?? '', type, isKey);
-    notes.push(
-      `Left out: ${column.name}, whose BLOBs are large, or stand among other values. Upload them into a file column.`,
-    );
-    return [];
+    const change =
+      type === null
+        ? 'has BLOBs that are large, or stand among other values: upload them into a file column'
+        : changeOfMeaning(column);
+    if (change !== null) losses.push(`${old.name}.${column.name} ${change}`);
+    return type === null ? [] : plannedColumn(column, names[at] ?? '', type, isKey);
   });
   const rowId: PlannedColumn = {
-    ...{ oldName: ROW_ID, name: names.at(-1) ?? '', type: 'int', schema: 'z.int()' },
+    ...{
+      old: null,
+      oldName: rowidIn(oldNames) ?? ROW_ID,
+      name: names.at(-1) ?? '',
+      type: 'int',
+      refinements: [],
+      ending: '',
+    },
     notes: [
       `SQLite's rowid, because ${old.key.length === 0 ? 'the table had no primary key' : 'the primary key has nulls or mixed values'}`,
     ],
@@ -90,7 +105,17 @@ function withColumns(old: OldTable, name: string): PlannedTable {
     ? old.key.flatMap((each) => all.filter(({ oldName }) => oldName === each))
     : [rowId];
   const columns = all.filter((column) => !key.includes(column));
-  const table = { old, name, key, columns, unique: [], indexes: [], references: [], notes };
+  const table = {
+    old,
+    name,
+    key,
+    columns,
+    unique: [],
+    indexes: [],
+    references: [],
+    notes: [],
+    losses,
+  };
   if (!hasKey && old.key.length > 0) addList(table, old.key, true);
   return table;
 }
@@ -111,18 +136,41 @@ function columnsOf(
 const namesOf = (columns: readonly PlannedColumn[]): string[] => columns.map(({ name }) => name);
 
 function addIndexes(table: PlannedTable): void {
-  for (const { columns, isUnique, sql } of table.old.indexes) {
-    if (columns === null) table.notes.push(`Left out: ${sql}`);
-    else addList(table, columns, isUnique);
-    if (columns !== null && isUnique && /\bcollate\b/i.test(sql ?? ''))
-      table.notes.push(`Left out: the collation in ${sql}`);
+  const { old, notes, losses } = table;
+  for (const { columns, isUnique, isKey, collated, sql } of old.indexes) {
+    if (columns === null && isUnique)
+      losses.push(
+        `${old.name} has ${sql}, but \`unique\` takes only whole columns: check that in a forced update`,
+      );
+    else if (columns === null) notes.push(`Left out: ${sql}`);
+    else if (!isKey) addList(table, columns, isUnique);
+    if (columns !== null && isUnique)
+      for (const term of collated)
+        losses.push(
+          `${old.name}.${term} is unique, but hearsay compares exactly: store one form, as with z.string().toLowerCase()`,
+        );
+  }
+}
+
+function addChecks({ old, key, columns, losses }: PlannedTable): void {
+  for (const check of old.checks) {
+    const refinements = refinementsOf(check, old.sql, [...key, ...columns]);
+    if (refinements === null)
+      losses.push(`${old.name} has ${check.sql}: check that in your updates`);
+    for (const { column, condition } of refinements ?? [])
+      column.refinements.push(`.refine((value) => ${condition})`);
   }
 }
 
 function addList(table: PlannedTable, oldNames: readonly string[], isUnique: boolean): void {
   const columns = columnsOf(table, [...new Set(oldNames)]);
   if (columns === null)
-    return void table.notes.push(`Left out: the index on ${oldNames.join(', ')}`);
+    return void (
+      isUnique &&
+      table.losses.push(
+        `${table.old.name} has a unique index on ${oldNames.join(', ')}, which needs all these columns`,
+      )
+    );
   const [names, lists] = [namesOf(columns), isUnique ? table.unique : table.indexes];
   if (![namesOf(table.key), ...lists].some((list) => list.join() === names.join()))
     lists.push(names);
@@ -130,13 +178,13 @@ function addList(table: PlannedTable, oldNames: readonly string[], isUnique: boo
 
 function addReference(
   child: PlannedTable,
-  { columns: own, parent: parentName, parentColumns, onDelete, onUpdate }: OldForeignKey,
+  { columns: own, parent: parentName, parentColumns, onDelete }: OldForeignKey,
   tables: readonly PlannedTable[],
   schema: OldSchema,
 ): void {
   const title = `the foreign key from ${own.join(', ')} to ${parentName}`;
   const leaveOut = (why: string): void =>
-    void child.notes.push(`Left out: ${title}, because ${why}.`);
+    void child.losses.push(`${child.old.name} has ${title}, but ${why}`);
   const parent = tables.find(({ old }) => isSame(old.name, parentName));
   if (parent === undefined) return leaveOut('that table is missing');
   const targets = parentColumns ?? parent.old.key;
@@ -155,6 +203,4 @@ function addReference(
   child.references.push({ columns: namesOf(columns), table: parent.name, onRemove });
   if (onDelete.startsWith('SET'))
     child.notes.push(`Left out: ON DELETE ${onDelete} of ${title}. Such a removal is refused.`);
-  if (!['NO ACTION', 'RESTRICT'].includes(onUpdate))
-    child.notes.push(`Left out: ON UPDATE ${onUpdate} of ${title}. A row's key never changes.`);
 }

@@ -2,6 +2,7 @@
 
 import { printable } from '../../base/text/printable.js';
 import { listed } from '../../engine/merged/definition-check.js';
+import type { OldObject } from './old-schema.js';
 import type { PlannedColumn } from './planned-columns.js';
 import type { PlannedTable } from './planned-tables.js';
 
@@ -9,6 +10,14 @@ const IMPORTS = ["import { defineService } from 'hearsay';", "import { z } from 
 
 /** A note quotes the old database, whose text must not end the comment. */
 const comment = (note: string): string => `// ${printable(note.replace(/\s+/g, ' '))}`;
+
+/** Keeps the lines of a view or a trigger, for the reader to rewrite. */
+const quotation = ({ name, sql }: OldObject): string[] => [
+  comment(`Left out: ${name}`),
+  ...sql
+    .split(/\r\n?|\n/)
+    .map((line) => `//   ${printable(line.replaceAll('\t', '  ').trimEnd())}`),
+];
 
 const indented = (lines: readonly string[]): string[] => lines.map((line) => `  ${line}`);
 
@@ -18,8 +27,8 @@ const block = (opening: string, lines: readonly string[], closing: string): stri
   closing,
 ];
 
-function columnLine({ name, schema, notes }: PlannedColumn): string {
-  const line = `${name}: ${printable(schema)},`;
+function columnLine({ name, type, refinements, ending, notes }: PlannedColumn): string {
+  const line = `${name}: ${printable(`z.${type}()${refinements.join('')}${ending}`)},`;
   return notes.length === 0 ? line : `${line} ${comment(notes.join('; '))}`;
 }
 
@@ -40,7 +49,9 @@ function tableLines(table: PlannedTable): string[] {
       `{ columns: ${listed(columns)}, table: '${parent}', onRemove: '${onRemove}' },`,
   );
   const fields = [
+    ...table.losses.map((loss) => comment(`Lost: ${loss}`)),
     ...table.notes.map(comment),
+    ...table.old.triggers.flatMap(quotation),
     ...(table.unique.length === 0 ? [] : ["ordering: 'forced', // `unique` needs it"]),
     ...columnsField('key', table.key),
     ...columnsField('columns', table.columns),
@@ -56,16 +67,15 @@ export function serviceText(
   name: string,
   file: string,
   tables: readonly PlannedTable[],
-  others: readonly string[],
+  others: readonly OldObject[],
 ): string {
   const notes = [
     `The tables of ${file}. Comments name what they do differently.`,
     'hearsay numbers no rows, so an update that adds a row gives its key.',
-    ...others.map((other) => `Left out: ${other}`),
   ];
   return `${IMPORTS.join('\n')}
 
-${notes.map(comment).join('\n')}
+${[...notes.map(comment), ...others.flatMap(quotation)].join('\n')}
 ${block('const tables = {', tables.flatMap(tableLines), '};').join('\n')}
 
 export const service = defineService({

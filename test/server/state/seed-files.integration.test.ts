@@ -1,6 +1,6 @@
 /** What a service's own `seed` reads from exports, and how its failures name their rows. */
 
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
@@ -146,25 +146,34 @@ describe("a service's seed", () => {
     expect(notices[0]).to.equal('read no file of .; seed looked for shop.db');
   });
 
-  it('reads text in a code page from an SQLite file, or reports the loss', async () => {
-    const namesFrom = async (...stored: Buffer[]) => {
-      const rows = stored.map((bytes) => `(CAST(x'${bytes.toString('hex')}' AS TEXT), x'ff')`);
-      write(
-        'old.sqlite',
-        await sqliteFile(
-          `CREATE TABLE items (id, "2024"); INSERT INTO items VALUES ${rows.join()}`,
-        ),
+  it('reads text in a code page from an SQLite file only with an encoding', async () => {
+    const stored = [
+      Buffer.from('Zoë \ufffd'),
+      Buffer.from('Ann'),
+      Buffer.from('Möller \x80', 'latin1'),
+    ];
+    const rows = stored.map((bytes) => `(CAST(x'${bytes.toString('hex')}' AS TEXT), x'ff')`);
+    write(
+      'old.sqlite',
+      await sqliteFile(`CREATE TABLE items (id, "2024"); INSERT INTO items VALUES ${rows.join()}`),
+    );
+    expect(await outcomeOf(items)).to.contain('table items, row 3: id is not UTF-8 text');
+    const names: Seed = (source) =>
+      Array.from(
+        source.sqliteRows('old.sqlite', 'items', { encoding: 'windows-1252' }),
+        ({ id }) => id,
       );
-      return ((await outcomeOf(items)) as SqlRow[]).map(({ id }) => id);
+    expect(await outcomeOf(names)).to.deep.equal(['Zoë \ufffd', 'Ann', 'Möller €']);
+  });
+
+  it('refuses a database that changes between two of its tables', async () => {
+    write('old.sqlite', await sqliteFile(PRICES));
+    const twice: Seed = (source, put) => {
+      items(source, put);
+      utimesSync(join(folder, 'old.sqlite'), 1, 1);
+      return items(source, put);
     };
-    const old = (text: string) => Buffer.from(text, 'latin1');
-    const names = await namesFrom(Buffer.from('Zoë \ufffd'), old('Möller'), old('Müller'));
-    expect(names).to.deep.equal(['Zoë \ufffd', 'Möller', 'Müller']);
-    expect(notices.at(-1))
-      .to.contain('old.sqlite in . has text in items')
-      .and.contain('windows-1252');
-    expect(await namesFrom(old('Ann'), old('Père'))).to.deep.equal(['Ann', 'P\ufffdre']);
-    expect(notices.at(-1)).to.contain('column id of row 2, which may say "Père"');
+    expect(await outcomeOf(twice)).to.contain('has changed during the import');
   });
 
   const itemOf = ({ fields: [id = '', price = ''] }: SourceRow): SqlRow => ({ id, price });

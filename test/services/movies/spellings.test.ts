@@ -51,16 +51,8 @@ describe('MovieLens tables as people save them', () => {
     rewritten(file, (text) => text.trimEnd().split('\n').map(change).join('\n'));
 
   const same: Readonly<Record<string, [File, Content]>> = {
-    'windows-1252': rewritten('movies.csv', (text) => Buffer.from(text, 'latin1')),
     'Excel’s Unicode Text': rewritten('links.csv', (text) =>
       Buffer.from(`\ufeff${text.replaceAll(',', '\t').replaceAll('\n', '\r\n')}`, 'utf16le'),
-    ),
-    'accents as characters of their own': rewritten('movies.csv', (text) => text.normalize('NFD')),
-    'UTF-8 that was taken for windows-1252': rewritten('movies.csv', (text) =>
-      text.replace('é', 'Ã©'),
-    ),
-    'blanks that do not break': rewritten('movies.csv', (text) =>
-      text.replace('Toy ', 'Toy\u00a0'),
     ),
     'names in words, in another order, beside further columns': [
       'ratings.csv',
@@ -119,13 +111,11 @@ describe('MovieLens tables as people save them', () => {
     expect(await stateWith({ 'movies.csv': content })).not.to.equal(await stateWith({}));
   });
 
-  it('says what was left out and what was assumed', async () => {
+  it('says what was left out', async () => {
     await stateWith({
       'tags.csv': `${FILES['tags.csv']}2,29,,1139045766\n2,1,11-Sep,1\n`,
-      'movies.csv': Buffer.from(FILES['movies.csv'], 'latin1'),
     });
     expect(told).to.deep.equal([
-      'movies.csv in the test is not UTF-8 text and was read as windows-1252, as in "Cité"',
       'tags.csv in the test: tags without text left out: 1',
       'tags.csv in the test: tags that a spreadsheet may have changed: 1, such as "11-Sep" on line 5',
     ]);
@@ -175,6 +165,8 @@ describe('MovieLens tables as people save them', () => {
       'line 1: the header must be userId,movieId,tag,timestamp, not "user,movie,tag,timestamp", ' +
         'which lacks userId,movieId',
     );
-    expect(await messageWith('userId,movieId,tag,Tag')).to.contain('has two columns tag');
+    expect(await messageWith('userId,movieId,TAG,Tag')).to.contain(
+      'has both "TAG" and "Tag" for tag',
+    );
   });
 });

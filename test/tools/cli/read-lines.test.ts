@@ -29,8 +29,6 @@ describe('lines that are piped in', () => {
     'two files with marks, one after the other': `\uFEFF${TEXT.replace('\n', '\n\uFEFF')}`,
     'UTF-16, little end first': utf16(`\uFEFF${TEXT}`),
     'UTF-16, big end first': utf16(`\uFEFF${TEXT}`).swap16(),
-    'UTF-16 without a mark': utf16(TEXT),
-    'UTF-16, big end first, without a mark': utf16(TEXT).swap16(),
     'lines that end with CR LF': `${TEXT.replace('\n', '\r\n')}\r\n`,
     'lines that end with CR': `${TEXT.replace('\n', '\r')}\r`,
   };
@@ -69,8 +67,8 @@ describe('lines that are piped in', () => {
     await lines.return(undefined);
   });
 
-  it('keep separators that end no line, and a replacement character that was typed', async () => {
-    const line = 'set key=a value="\u2028 \u0085 \uFFFD \uFEFF"';
+  it('keep separators that end no line', async () => {
+    const line = 'set key=a value="\u2028 \u0085 \uFEFF"';
     expect(await linesOf(chunks(line))).to.deep.equal([line]);
   });
 
@@ -88,17 +86,15 @@ describe('lines that are piped in', () => {
     const mixed = Buffer.concat([Buffer.from('get key=a\n'), utf16('get key=b\n')]);
     const [first, second, ...others] = await linesOf(chunks(mixed));
     expect(first).to.equal('get key=a');
-    expect(second).to.match(
-      /^INVALID: the line has a zero byte at column 2, as text in UTF-16 has/,
-    );
+    expect(second).to.match(/^INVALID: the line has a zero byte, as UTF-16 has, after "g"/);
     expect(others).to.have.length(1);
   });
 
   it('end with an error where UTF-16 ends in half a character', async () => {
-    const cut = Buffer.concat([utf16('get key=a\nget key=b'), Buffer.of(10)]);
+    const cut = Buffer.concat([utf16('\uFEFFget key=a\nget key=b'), Buffer.of(10)]);
     const [first, second] = await linesOf(chunks(cut));
     expect(first).to.equal('get key=a');
-    expect(second).to.match(/^INVALID: the input begins as UTF-16/);
+    expect(second).to.match(/^INVALID: the line is not UTF-8 after "get key=b"/);
   });
 
   it('are bounded, and the next one is read', async () => {

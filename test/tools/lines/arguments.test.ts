@@ -63,7 +63,7 @@ describe('key=value arguments', () => {
       ],
       [
         '[1e400]',
-        'value holds 1e400, but the greatest number is 1.8e308, at character 2, after [; to pass it as text, write "1e400"',
+        'value holds 1e400, but the greatest number is 1.8e308; to pass it as text, write "1e400"',
       ],
       ['{"a":1,"a":2}', 'value has the name "a" twice, at character 8, after {"a":1,'],
       [

@@ -26,7 +26,7 @@ const OLD = `
     FOREIGN KEY ("order", line) REFERENCES "Order Lines" ("order", line));
   INSERT INTO "2024" VALUES (1, 2, 'a@x', 8), (1, 2, 'a@x', 8);
   CREATE TABLE hearsay_tags (tag TEXT PRIMARY KEY); INSERT INTO hearsay_tags VALUES (NULL), ('a');
-  CREATE TABLE empty (id NUMERIC PRIMARY KEY REFERENCES people, price REAL, day DATE) WITHOUT ROWID;
+  CREATE TABLE empty (id NUMERIC PRIMARY KEY REFERENCES people, price REAL CHECK (price >= (0) AND price BETWEEN -1 AND 9.5), day DATE CHECK (day IN ('it''s', 'b')) CHECK (length(day) > 0)) WITHOUT ROWID;
   CREATE VIEW bosses AS SELECT boss FROM people;
   CREATE TRIGGER touch AFTER UPDATE ON people BEGIN SELECT 1; END;
   CREATE VIRTUAL TABLE words USING fts4 (text);`;
@@ -46,7 +46,7 @@ describe('hearsay new --from', () => {
   before(async () => {
     folder = mkdtempSync(join(tmpdir(), 'hearsay-new-'));
     await writeDatabase('old shop.db', OLD);
-    told = await outputOf(['new', at('shop'), '--from', at('old shop.db')]);
+    told = await outputOf(['new', at('shop'), '--from', at('old shop.db'), '--allow-losses']);
     source = readFileSync(at('shop/shop.js'), 'utf8');
   });
   after(() => rmSync(folder, { recursive: true }));
@@ -54,11 +54,11 @@ describe('hearsay new --from', () => {
   it('declares keys, types, defaults, unique columns, indexes and references', () => {
     for (const line of [
       'key: { line: z.int(), order: z.int() },',
-      'mail: z.string(),',
       'active: z.boolean().default(true),',
       `note: z.string().nullable().default("it's"),`,
       'Grosse: z.number().nullish(),',
-      'price: z.number().nullish(),',
+      'price: z.number().refine((value) => value >= 0).refine((value) => value >= -1 && value <= 9.5).nullish(),',
+      `day: z.string().refine((value) => ["it's", "b"].includes(value)).refine((value) => [...value].length > 0).nullish(),`,
       "{ columns: ['id'], table: 'people', onRemove: 'refuse' },",
       "unique: [['mail']],",
       "indexes: [['person', 'line']],",
@@ -72,18 +72,18 @@ describe('hearsay new --from', () => {
   it('names in comments what it cannot carry over', () => {
     const comments = source.match(/\/\/ .*/g)?.join('\n');
     for (const words of [
-      'the view bosses',
-      'the virtual table words',
-      'the trigger touch',
+      'CREATE VIEW bosses AS SELECT boss FROM people',
+      'CREATE VIRTUAL TABLE words',
+      'CREATE TRIGGER touch AFTER UPDATE ON people BEGIN SELECT 1; END',
       "CHECK (mail LIKE '%@%' OR mail = '*/ process.exit(9)')",
-      'COLLATE NOCASE of mail',
+      'people.mail COLLATE NOCASE is unique',
       'ON DELETE SET NULL',
       'DEFAULT CURRENT_TIMESTAMP',
       'INDEX partial',
-      'Left out: scan',
+      'people.scan has BLOBs',
       'was generated',
-      "from mail to people, because a reference needs the parent's key",
-      'from lost to people, because 2 rows lack their parent',
+      "from mail to people, but a reference needs the parent's key",
+      'from lost to people, but 2 rows lack their parent',
     ])
       expect(comments).to.include(words);
     expect(source).not.to.include('words_');
@@ -91,8 +91,9 @@ describe('hearsay new --from', () => {
 
   it('prints an import that brings every other value into the cluster', async () => {
     const [, map = ''] =
-      /npx hearsay import ['"]\.\..old shop\.db['"] --service shop\.js --map (\S+)\n$/.exec(told) ??
-      [];
+      /npx hearsay import ['"]\.\..old shop\.db['"] --service shop\.js --map ['"]?(.+?)['"]? --ignore people\.scan\n$/.exec(
+        told,
+      ) ?? [];
     const cluster = await startCluster({
       service: await loadService(at('shop/shop.js')),
       replicas: 1,
@@ -106,6 +107,8 @@ describe('hearsay new --from', () => {
         at('shop/shop.js'),
         '--map',
         map,
+        '--ignore',
+        'people.scan',
         ...place,
       );
       expect(status, stderr).to.equal(0);
@@ -134,6 +137,42 @@ describe('hearsay new --from', () => {
     } finally {
       await cluster.close();
     }
+  });
+
+  it('creates nothing if a rule or an order would be lost, and names each', async () => {
+    await writeDatabase(
+      'lossy.db',
+      `CREATE TABLE a (id INTEGER PRIMARY KEY, mail TEXT, n INT, m INT, CHECK (n > 0 OR m > 0), UNIQUE (mail COLLATE NOCASE));
+      INSERT INTO a VALUES (1187654321098765431, 'x', 9, 1), (1, 'y', '', 1);
+      CREATE TABLE b (code TEXT COLLATE RTRIM PRIMARY KEY);
+      CREATE TRIGGER guard BEFORE INSERT ON b BEGIN SELECT RAISE(ABORT, 'no'); END`,
+    );
+    const refusal = await refusalOf(outputOf(['new', at('other'), '--from', at('lossy.db')]));
+    for (const words of [
+      'a.id has integers',
+      'a.n has empty text',
+      'a.mail COLLATE NOCASE',
+      'CHECK (n > 0 OR m > 0)',
+      'b.code COLLATE RTRIM',
+      'trigger guard',
+    ])
+      expect(refusal).to.include(words);
+    expect(existsSync(at('other'))).to.equal(false);
+  });
+
+  it('maps the names that an import would confuse, and keeps the content table of a search index', async () => {
+    await writeDatabase(
+      'alike.db',
+      `CREATE TABLE orders (rowid INT, "Discount" REAL, "Discount %" REAL); CREATE TABLE _orders (id INTEGER PRIMARY KEY);
+      CREATE TABLE posts_content (body TEXT); CREATE VIRTUAL TABLE posts USING fts4 (body, content='posts_content')`,
+    );
+    const printed = await outputOf(['new', at('alike'), '--from', at('alike.db')]);
+    expect(printed).to.include(
+      'orders._rowid_=rowid_2,orders.Discount %=Discount_2,_orders=orders_2',
+    );
+    expect(readFileSync(at('alike/alike.js'), 'utf8'))
+      .to.include('posts_content: {')
+      .and.not.include('posts_segdir');
   });
 
   it('creates nothing from a missing file, a text file, or a database without tables', async () => {

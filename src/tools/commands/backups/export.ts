@@ -17,7 +17,7 @@ import { decodeSnapshot } from '../../../server/replica/disk/snapshot.js';
 import { fileColumnsOf, namedFiles } from '../../../engine/merged/file-columns.js';
 import type { Service } from '../../../engine/service/define.js';
 import { patiently } from '../../../server/files/patience.js';
-import { exportsOf, isImportable } from '../../../services/csv/exports.js';
+import { exportsOf } from '../../../services/csv/exports.js';
 import { spareReportOf } from '../../../engine/spare/summary.js';
 import { makeDirectory, writeFileAtomically } from '../../../platform/files/atomic-file.js';
 import { liveImage } from '../../../engine/sqlite/space/live-image.js';
@@ -208,9 +208,7 @@ async function write(
     const files = Object.entries(exportsOf(service, tablesIn(state)));
     for (const [name, sql] of files) {
       const file = join(to, name);
-      await writing(file, () =>
-        writeFileAtomically(file, asCsv(state, sql, isImportable(service))),
-      );
+      await writing(file, () => writeFileAtomically(file, asCsv(state, sql)));
     }
     return files.map(([name]) => name);
   });
