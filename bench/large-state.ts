@@ -138,7 +138,13 @@ async function start(cluster: ProcessCluster, name: string): Promise<void> {
 }
 
 const openCluster = (replicas: number, state: string): Promise<ProcessCluster> =>
-  ProcessCluster.open({ replicas, frontends: 1, meet: 'join', replicaWords: ['--state', state] });
+  ProcessCluster.open({
+    replicas,
+    frontends: 1,
+    meet: 'join',
+    founders: 1,
+    replicaWords: ['--state', state],
+  });
 
 async function serve(cluster: ProcessCluster): Promise<Client> {
   await start(cluster, 'rm-1');

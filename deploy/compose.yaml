@@ -27,9 +27,10 @@ x-keys: &keys
 x-replica: &replica
   image: hearsay
   # With --replace, a container that lost its volume copies the state from a peer.
+  # --join names every container, because the DNS omits those that are stopped.
   entrypoint: >-
     hearsay serve --service kv --data /data --quota 400MiB --replace --stay-retired
-    --listen 0.0.0.0:7200 --client-listen 0.0.0.0:7100 --discover dns://replicas:7200
+    --listen 0.0.0.0:7200 --client-listen 0.0.0.0:7100 --join replica-1:7200,replica-2:7200,replica-3:7200
   restart: unless-stopped
   # Leaves time to finish requests and save a last snapshot.
   stop_grace_period: 60s
@@ -43,10 +44,6 @@ x-replica: &replica
     HEARSAY_CLUSTER_KEY: /etc/hearsay/cluster.key
     # A large backup needs a temporary file, and only the volume is writable.
     TMPDIR: /data
-  networks:
-    default:
-      # All replicas share this DNS name for discovery.
-      aliases: [replicas]
   healthcheck:
     test: [CMD, node, -e, "fetch('http://127.0.0.1:7200/readyz').then((r) => process.exit(r.ok ? 0 : 1))"]
     interval: 10s
@@ -54,7 +51,7 @@ x-replica: &replica
 services:
   replica-1:
     <<: *replica
-    # This replica founds the cluster on the first start.
+    # This replica founds the cluster, once both others report that they have none.
     command: --name rm-1 --advertise replica-1:7200 --client-advertise 127.0.0.1:${HEARSAY_PORTS:-710}0 --init
     ports: ['127.0.0.1:${HEARSAY_PORTS:-710}0:7100']
     volumes: [*keys, 'replica-1:/data']

@@ -17,7 +17,7 @@ metadata:
   name: hearsay-replicas
   labels: { app: hearsay, part: replica }
 spec:
-  # Headless: the name has the addresses of all replicas.
+  # Headless: each pod gets a name below this one.
   clusterIP: None
   # Include replicas that are not ready: one of them may be the founder.
   publishNotReadyAddresses: true
@@ -32,7 +32,7 @@ metadata:
 spec:
   serviceName: hearsay-replicas
   replicas: 3
-  # Start all pods at once, as needed after a power cut. Rolling updates still replace one pod at a time.
+  # Start all pods at once, as needed at the first start and after a power cut. Rolling updates still replace one pod at a time.
   podManagementPolicy: Parallel
   selector:
     matchLabels: { app: hearsay, part: replica }
@@ -58,7 +58,8 @@ spec:
       containers:
         - name: replica
           image: hearsay
-          # Pod 0 founds the cluster, once. With --replace, a pod that lost its volume copies the state from a peer.
+          # Pod 0 founds the cluster, once all pods in --join report that they have none. Further pods need no entry there.
+          # With --replace, a pod that lost its volume copies the state from a peer.
           # [::] covers IPv4 too, but needs a kernel with IPv6.
           command:
             - /bin/sh
@@ -67,7 +68,8 @@ spec:
               case "$POD_NAME" in *-0) set -- --init "$@" ;; esac
               case "$POD_IPS" in *:*) any='[::]' ;; *) any=0.0.0.0 ;; esac
               replicas="hearsay-replicas.$POD_NAMESPACE.svc"
-              exec hearsay serve --name "$POD_NAME" --discover "dns://$replicas:7200" \
+              exec hearsay serve --name "$POD_NAME" \
+                --join "hearsay-rm-0.$replicas:7200,hearsay-rm-1.$replicas:7200,hearsay-rm-2.$replicas:7200" \
                 --listen "$any:7200" --advertise "$POD_NAME.$replicas:7200" \
                 --client-listen "$any:7100" --client-advertise "$POD_NAME.$replicas:7100" "$@"
             - sh

@@ -1,8 +1,8 @@
 # kubernetes.yaml with TLS. Issue one certificate, for server and client authentication, with these names:
 #
-#   DNS:hearsay-replicas.NAMESPACE.svc      replicas check this name
+#   DNS:hearsay-replicas.NAMESPACE.svc      clients with --discover check this name
 #   DNS:hearsay.NAMESPACE.svc               clients connect to this name
-#   DNS:*.hearsay-replicas.NAMESPACE.svc    clients fail over to these names
+#   DNS:*.hearsay-replicas.NAMESPACE.svc    replicas dial these names, and clients fail over to them
 #
 # Create the secret with the cluster key as in kubernetes.yaml. Then, in this folder:
 #

@@ -143,7 +143,6 @@ export class Campaign {
   async play(): Promise<void> {
     for (const part of this.#cluster.parts) part.start();
     await this.#rest('after the start');
-    await this.#cluster.formed();
     await this.#quiet.readAtFirst();
     this.#recoveries.start();
     const watches = this.#startWatches();

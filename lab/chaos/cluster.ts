@@ -101,10 +101,6 @@ export class ChaosCluster {
     this.#processes.loseDisk(name);
   }
 
-  formed(): Promise<void> {
-    return this.#processes.formed();
-  }
-
   /** Asks all processes to end; resolves when they are gone. */
   end(): Promise<void> {
     return this.#processes.end();

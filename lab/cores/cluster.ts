@@ -174,7 +174,7 @@ export abstract class Cluster {
     node.service = from.service.copy();
     const core = new Core({
       identity: {
-        ...{ name, memberId: member, origin, joins, address: place, members: null },
+        ...{ name, memberId: member, origin, joins, address: place },
         boot: { number: ++directory.boots, nonce: `b${this.nextNonce++}` },
         versions: CLUSTER_VERSIONS,
       },

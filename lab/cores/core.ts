@@ -51,8 +51,7 @@ export interface CoreInit {
   readonly nowMs: number;
   readonly disk: Disk;
   readonly service: CoreService;
-  /** Null in a forming cluster, which fences no start. */
-  readonly epochs: EpochAudit | null;
+  readonly epochs: EpochAudit;
   readonly surroundings: Surroundings;
 }
 
@@ -69,7 +68,7 @@ export class Core {
     this.#init = init;
     this.#atStart = effects;
     this.state = state;
-    init.epochs?.begin();
+    init.epochs.begin();
   }
 
   begin(): void {
@@ -84,7 +83,7 @@ export class Core {
   step(event: ReplicaEvent): void {
     if (this.#isOver) return;
     if (event.kind === 'message' && event.message.kind === 'claim-granted') {
-      this.#init.epochs?.granted(this.state.peerByLink.get(event.link)?.name ?? null);
+      this.#init.epochs.granted(this.state.peerByLink.get(event.link)?.name ?? null);
     }
     this.#perform(stepReplica(this.state, event), event.nowMs);
   }
@@ -100,7 +99,7 @@ export class Core {
   send(link: LinkId, message: Travelling): void {
     const { disk, epochs, surroundings } = this.#init;
     surroundings.send(link, message);
-    this.#note(epochs?.faultsOf(disk, message));
+    this.#note(epochs.faultsOf(disk, message));
     this.#note(faultsOfMessage(this.state, disk, message));
   }
 

@@ -21,7 +21,7 @@ import { NEWEST_PROTOCOL } from '../../src/wire/versions.js';
 export const identityOf = (name: Name, memberId: MemberId, start = 1): ReplicaIdentity => ({
   ...{ name, memberId, origin: `${memberId}~s${start}` as Origin, address: '' },
   boot: { number: start, nonce: `start-${start}` },
-  ...{ versions: CLUSTER_VERSIONS, joins: null, members: null },
+  ...{ versions: CLUSTER_VERSIONS, joins: null },
 });
 
 /** Describes a replica to the peer that it greets. */

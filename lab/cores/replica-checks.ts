@@ -18,7 +18,6 @@ export function faultsOfTimestamps({
   if (value.get(origin) > durable.get(origin)) {
     faults.push(`I5: ${name} executed an own record before it was durable`);
   }
-  if (membership.isForming) return faults;
   for (const [other, count] of received.value().entries()) {
     const final = memberOf(other) === null ? null : membership.finalOf(other);
     if (final === null || count <= final) continue;

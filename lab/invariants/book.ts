@@ -4,7 +4,7 @@
  */
 
 import { InvariantError } from '../../src/base/assert.js';
-import { type MemberId, memberOf, nameOf, type Origin } from '../../src/base/ids.js';
+import { type MemberId, memberOf, type Origin } from '../../src/base/ids.js';
 import type { ForcedEntry } from '../../src/log/forced-log.js';
 import {
   type Configuration,
@@ -129,7 +129,7 @@ export class InvariantBook {
       const creators = records.flatMap(({ origin, seq }) => {
         const creator = memberOf(origin);
         if (creator === null) return [];
-        const isMember = members.some((member) => hasIdentity(member, creator));
+        const isMember = members.some((member) => member.id === creator);
         return seq > (this.#membership?.finalOf(origin) ?? (isMember ? seq : 0)) ? [creator] : [];
       });
       const isGone = creators.length === records.length;
@@ -391,15 +391,7 @@ function checkMajorities(
 }
 
 const countNewMembers = (before: Configuration, after: Configuration): number =>
-  after.members.filter((each) => !before.members.some((member) => isSameMember(member, each)))
-    .length;
-
-/** A forming cluster knows its members by name alone (rule C7). */
-const isSameMember = (one: Member, other: Member): boolean =>
-  one.id === null || other.id === null ? one.name === other.name : one.id === other.id;
-
-export const hasIdentity = ({ name, id }: Member, identity: MemberId): boolean =>
-  id === null ? name === nameOf(identity) : id === identity;
+  after.members.filter((each) => !before.members.some((member) => member.id === each.id)).length;
 
 class MemberSets {
   readonly #sets = new Map<string, Set<MemberId>>();
@@ -413,6 +405,6 @@ class MemberSets {
 
   countAmong(key: string, members: readonly Member[]): number {
     const identities = [...(this.#sets.get(key) ?? [])];
-    return members.filter((member) => identities.some((id) => hasIdentity(member, id))).length;
+    return members.filter((member) => identities.some((id) => member.id === id)).length;
   }
 }

@@ -37,10 +37,7 @@ export class FrontendHost {
 
   constructor(name: FrontendName, firstRequestId: number, surroundings: Surroundings) {
     this.name = name;
-    this.#state = emptyState(
-      { name: name as Name, members: null, firstRequestId },
-      { trace: false },
-    );
+    this.#state = emptyState({ name: name as Name, firstRequestId }, { trace: false });
     this.#surroundings = surroundings;
     this.#wake = timerFor(surroundings.time, () => this.#handle({ kind: 'tick' }));
   }

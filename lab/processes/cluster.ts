@@ -4,6 +4,7 @@
  * see their channel close and end too.
  */
 
+import { randomBytes } from 'node:crypto';
 import { cpSync, existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -44,6 +45,8 @@ export interface ClusterInit {
    * join it, at addresses that all of them know, or at the place that `--discover` gets. @default members
    */
   readonly meet?: 'members' | 'join' | { readonly place: string };
+  /** With `join`, `rm-1` lists only so many replicas, which must all run before it founds. @default all */
+  readonly founders?: number;
   /** Uses a cluster key, tokens, and TLS on every connection. @default false */
   readonly isSecure?: boolean;
   /** Runs `rm-N` as `hearsay serve`, with its front end at the address of `fe-N`. @default false */
@@ -80,6 +83,7 @@ export class ProcessCluster {
   readonly #addresses: Readonly<Record<Role, readonly string[]>>;
   #addressFor: AddressFor = (_, to) => this.addressOf(to);
   #toldBy: (frontend: string) => string = (frontend) => this.addressOf(frontend);
+  readonly #clusterId = randomBytes(8).toString('hex');
   readonly #parts = new Map<string, PartProcess>();
   readonly #closedFirst: { close(): Promise<void> }[] = [];
 
@@ -103,7 +107,6 @@ export class ProcessCluster {
     try {
       const frontends = init.isServe === true ? [] : cluster.names('frontend');
       await cluster.start(...cluster.names('replica'), ...frontends);
-      if ((init.meet ?? 'members') === 'members' && init.replicas > 1) await cluster.formed();
       await cluster.agreed();
       return cluster;
     } catch (error) {
@@ -268,13 +271,6 @@ export class ProcessCluster {
     }, true);
   }
 
-  /** Waits until a cluster from `--members` has recorded its members' identities (rule C7). */
-  formed(): Promise<void> {
-    return this.#asking((client) =>
-      until('the cluster to form', async () => (await client.status()).epoch > 1),
-    );
-  }
-
   /** Waits until the newest cluster version is in force at all members (rules I). */
   async upgraded(): Promise<void> {
     const isUpgraded = (member: MemberStatus): boolean =>
@@ -350,14 +346,16 @@ export class ProcessCluster {
 
   /** The words that tell a part where the others are. */
   #whereabouts(key: string, name: string): string[] {
-    const { meet = 'members' } = this.#init;
+    const { meet = 'members', founders } = this.#init;
     const founds = key === 'rm-1' ? ['--init'] : [];
     if (typeof meet === 'object') return ['--discover', meet.place, ...founds];
-    if (meet === 'join') return ['--join', this.#addresses.replica.join(','), ...founds];
+    const seeds = this.#addresses.replica.slice(0, key === 'rm-1' ? founders : undefined);
+    if (meet === 'join') return ['--join', seeds.join(','), ...founds];
     const members = this.names('replica').map(
       (to) => `${to}=${to === name ? this.addressOf(to) : this.#addressFor(name, to)}`,
     );
-    return ['--members', members.join(',')];
+    // With an id, the founder does not listen for 3 s.
+    return ['--members', members.join(','), '--cluster-id', this.#clusterId];
   }
 
   async #membersWhere(

@@ -4,7 +4,7 @@ import { clientSleep, clockFaults, farClockJump } from './faults/clocks.js';
 import { diskFaults } from './faults/disks.js';
 import { failingApply } from './faults/failing-apply.js';
 import type { FaultKind } from './faults/fault.js';
-import { founderFaults } from './faults/founders.js';
+import { emptyFounderFirst, founderFaults } from './faults/founders.js';
 import { identityFaults } from './faults/identities.js';
 import { memberFaults } from './faults/members.js';
 import { networkFaults } from './faults/network.js';
@@ -32,4 +32,5 @@ export const FAULT_KINDS: readonly FaultKind[] = [
   ...serviceFaults,
   clientSleep,
   crashWithinBatch,
+  emptyFounderFirst,
 ];

@@ -18,8 +18,6 @@ export interface Plan {
   /** `kv` is the built-in service, which logs its calls. Otherwise it is a twin that records its writes. */
   readonly hasBuiltInKv: boolean;
   readonly members: 'founded' | 'listed';
-  /** Keeps a listed cluster in epoch 1, so that faults also strike while it forms; null: as in production. */
-  readonly formingMs: number | null;
   readonly replicas: number;
   /** Further sites, which run `hearsay serve --branch`. */
   readonly branches: number;
@@ -52,6 +50,8 @@ export interface Plan {
   readonly logLimit: number | null;
   /** Without a backlog, full logs decline updates and retire a member. */
   readonly keepsBacklog: boolean;
+  /** Members keep their logs for each joiner, as they do for a large state. */
+  readonly holdsLogs: boolean;
   /** Hot keys and cells get large values, and the logs a small byte limit. */
   readonly hasLargeValues: boolean;
   /** Clients also watch some of their queries. */
@@ -101,7 +101,6 @@ const THINK_MS = { small: [40, 25, 60, 10, 40, 60], large: [25, 40, 60] };
 
 export function drawPlan(seed: number): Plan {
   const random = new SeededRandom(seed).child('plan');
-  const forming = random.child('forming');
   const members = random.chance(2, 3) ? 'founded' : 'listed';
   const size = random.child('large').chance(1, LARGE_ONE_IN) ? 'large' : 'small';
   const replicas = random.pick(size === 'large' ? LARGE_SIZES[members] : SMALL_SIZES);
@@ -134,7 +133,6 @@ export function drawPlan(seed: number): Plan {
     // No seed that a test names draws the built-in kv from this stream.
     hasBuiltInKv: random.child('built-in-5').chance(1, 5),
     members,
-    formingMs: forming.pick([false, true]) ? 1000 + forming.below(5000) : null,
     replicas,
     branches,
     // Clients keep their list of addresses, so one front end must outlast all retirements.
@@ -162,6 +160,8 @@ export function drawPlan(seed: number): Plan {
     snapshotEvery: random.pick([5, 30, 50_000]),
     logLimit: members === 'founded' ? random.pick([null, 40, 200]) : null,
     keepsBacklog,
+    // No seed that a test names draws a hold from this stream.
+    holdsLogs: random.child('holds-27997').chance(1, 4),
     // A run is short, so only a tiny limit sends an ordinary absence to the disk.
     ...(keepsBacklog && members === 'founded' && backlog.chance(1, 2) ? { logLimit: 16 } : {}),
     hasLargeValues,
@@ -209,8 +209,8 @@ function drawFaults(
 ): readonly FaultKind[] {
   const possible = FAULT_KINDS.filter((kind) => replicas >= leastReplicas(kind));
   const added = possible.filter(
-    ({ name, inOneSeedOf }) =>
-      inOneSeedOf !== undefined && random.child(name).chance(1, inOneSeedOf),
+    ({ name, inOneSeedOf, stream = name }) =>
+      inOneSeedOf !== undefined && random.child(stream).chance(1, inOneSeedOf),
   );
   const pool = possible.filter(({ inOneSeedOf }) => inOneSeedOf === undefined);
   const ofMembers = pool.filter(({ needsDynamicMembers }) => needsDynamicMembers === true);

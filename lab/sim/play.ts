@@ -154,7 +154,6 @@ class Run {
       gossipIntervalMs,
       readForMs: plan.readForMs,
       keepsBacklog: plan.keepsBacklog,
-      ...(members === 'listed' ? { formingMs: plan.formingMs } : {}),
       ...(logLimit === null ? {} : { logLimit }),
       ...(plan.hasLargeValues ? { logBytesLimit: LOG_BYTES_LIMIT } : {}),
     };
@@ -168,6 +167,7 @@ class Run {
         ...(plan.hasPages ? { usesPages: () => storage.chance(5, 6) } : {}),
         ...(plan.hasReaders ? { readers: replicas >= 3 ? 'dying' : 'random' } : {}),
         ...(plan.hasConsumer ? { keepHistoryMs: KEEP_HISTORY_MS } : {}),
+        ...(plan.holdsLogs ? { holdsLogFromBytes: 0 } : {}),
         frontendTurnMs: plan.frontendTurnMs,
         ...{ network, snapshotEvery, tuning, trace, wallStartMs: MIDNIGHT_MS },
         hasKey: hasKey || plan.branches > 0,
@@ -514,8 +514,6 @@ class Run {
     const world = this.#world;
     world.note('all is mended');
     await scene.mendAll(null);
-    if (!(await scene.waitFor(() => !world.isForming, CONVERGENCE_MS)))
-      this.#problems.push('the cluster does not finish forming');
     if (!(await this.#reachesRest())) return;
     for (const check of scene.checksAtRest) this.#problems.push(...(await check(world)));
     // A check may send an update, and no read waits until that update has reached the branches.

@@ -240,7 +240,7 @@ export class SimulatedScene implements Scene {
   #forgetLoss(): void {
     const id = this.#recovering?.memberId ?? null;
     // The replica learns of its admission before the audit does, which would hide that a change is under way.
-    const isAudited = this.#init.members !== 'founded' || (id !== null && this.world.isMember(id));
+    const isAudited = id !== null && this.world.isMember(id);
     const isBack = this.#recovering?.isMember === true && isAudited;
     if (isBack && this.#recovering?.driver?.isCounted === true) this.#recovering = null;
   }

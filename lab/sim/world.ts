@@ -8,7 +8,7 @@ import type { MemberId, Name, SessionId } from '../../src/base/ids.js';
 import { SeededRandom } from '../../src/base/random.js';
 import { CLUSTER_VERSIONS } from '../../src/compat/release.js';
 import type { WrapTransport } from '../../src/server/process/both-servers.js';
-import { founded, replicasIn } from '../../src/log/membership.js';
+import { replicasIn } from '../../src/log/membership.js';
 import { SessionClient } from '../../src/client/client.js';
 import type { Client, ClientOptions } from '../../src/client/api.js';
 import { toTraceEvent } from '../../src/platform/observe/trace.js';
@@ -48,10 +48,12 @@ export interface WorldInit {
   readonly seed: number;
   readonly service: Service;
   /**
-   * Founded: the first replica founds a cluster, and the others join it. Listed: all replicas start with `--members`,
-   * and `start` does not wait until the cluster has formed. @default founded
+   * Founded: the first replica founds a cluster, and the others join it. Listed: all replicas start with `--members`.
+   * @default founded
    */
   readonly members?: Founding;
+  /** The `--cluster-id` of the replicas. @default none */
+  readonly clusterId?: string;
   readonly replicas: number;
   /** Machines that run `hearsay serve --branch`, called `br-1` and so on. @default 0 */
   readonly branches?: number;
@@ -69,6 +71,8 @@ export interface WorldInit {
   readonly restored?: Restored;
   /** Updates executed between two snapshots. @default that of production */
   readonly snapshotEvery?: number;
+  /** The size of a state from which members keep their logs for a joiner. @default that of production */
+  readonly holdsLogFromBytes?: number;
   /** The `--keep-history` of all replicas. @default none */
   readonly keepHistoryMs?: number;
   /** Keep what the processes trace. @default false */
@@ -169,14 +173,7 @@ export class World {
     this.keys = init.hasKey === true ? new SimulatedKeys(this) : null;
     const replicas = names('rm', init.replicas);
     const isListed = init.members === 'listed';
-    if (isListed) {
-      this.#audit.book.found(
-        founded(
-          replicas.map((name) => ({ name, id: null, address: '' })),
-          1,
-        ),
-      );
-    }
+    if (isListed) this.features.add('--members');
     this.#surroundings = {
       scheduler: this.scheduler,
       network: this.network,
@@ -212,13 +209,16 @@ export class World {
     for (const host of this.frontends) await this.until(host.start());
     for (let left = this.init.branches ?? 0; left > 0; left--)
       await this.until(this.addBranch().start());
-    if (this.init.members !== 'listed') await this.until(this.#joined());
+    await this.until(this.#joined());
     await this.run(1000);
   }
 
   /** All that were started are members. */
   async #joined(): Promise<void> {
-    while (this.sites.some(({ isMember }) => !isMember)) await this.pause(50);
+    while (this.sites.some(({ isMember }) => !isMember)) {
+      if (this.halted.length > 0) throw new Error(this.halted.join('\n'));
+      await this.pause(50);
+    }
   }
 
   /** A machine for one more replica, which does not run yet. */
@@ -313,10 +313,6 @@ export class World {
   /** Whether this identity was retired while it did not answer. */
   leftUnheard(id: MemberId): boolean {
     return this.#wire.hasLeftUnheard(id);
-  }
-
-  get isForming(): boolean {
-    return this.#audit.book.membership?.isForming === true;
   }
 
   /** Bounds the difference so far among the replicas' clocks and real time. */
@@ -556,11 +552,13 @@ export class World {
       machine,
       name: name ?? machine,
       founds: init.members !== 'listed' && this.machines.size === 0,
+      clusterId: init.clusterId ?? null,
       openDatabase: (member) => this.#components.openDatabase(machine, member),
       tuning: init.tuning ?? {},
       initialState: init.initialState ?? null,
       restored: init.restored,
       snapshotEvery: init.snapshotEvery,
+      holdsLogFromBytes: init.holdsLogFromBytes,
       keepHistoryMs: init.keepHistoryMs,
       serves: isBranch || init.serves === true,
       isBranch,
@@ -607,7 +605,10 @@ export class World {
         if (this.init.trace !== true) return;
         this.events.push(toTraceEvent(trace, host, this.scheduler.wallMs()));
       },
-      say: (level, message) => this.said.push(`${level} ${host}: ${message}`),
+      say: (level, message) => {
+        this.said.push(`${level} ${host}: ${message}`);
+        if (message.includes('on disk for a joiner')) this.features.add('backlog for a joiner');
+      },
     };
   }
 }

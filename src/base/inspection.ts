@@ -67,7 +67,7 @@ export type Obstacle =
   | { readonly kind: 'peers' | 'reports' | 'next-reports'; readonly names: readonly string[] }
   /** At a branch: the members' summary of all branches lacks the record (rule K5). */
   | { readonly kind: 'branches' }
-  | { readonly kind: 'disk' | 'body' | 'backlog' | 'earlier-record' | 'forming' | 'forced-log' };
+  | { readonly kind: 'disk' | 'body' | 'backlog' | 'earlier-record' | 'forced-log' };
 
 /** A view names so many missing ranges or peers. One more range shows that the list goes on. */
 export const NAMED_OBSTACLES = 3;

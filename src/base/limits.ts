@@ -379,8 +379,6 @@ export const LIMITS = {
   /** Ordered but uncommitted forced updates. They fit into one message. Beyond: later ones wait. */
   uncommittedEntries: 256,
   uncommittedBytes: 256 * 1024,
-  /** Compacted logs kept in a file for a joiner. A larger state allows its own size. Beyond: the join restarts. */
-  archiveBytes: 1024 * 1024 * 1024,
   /** A segment of the backlog for absent members. Beyond: the next segment begins. */
   backlogSegmentUpdates: 16_384,
   backlogSegmentBytes: 4 * 1024 * 1024,

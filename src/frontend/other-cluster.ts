@@ -1,8 +1,7 @@
 /** Decides whether a front end leaves its cluster for another. The driver then reports `cluster-left`. */
 
 import type { Name } from '../base/ids.js';
-import type { ReplicaHello } from '../wire/messages.js';
-import { type FrontendState, isMember } from './state.js';
+import type { FrontendState } from './state.js';
 
 /** What a front end knows of a replica of another cluster. */
 interface Stranger {
@@ -21,16 +20,4 @@ export function isGivenUpFor(state: FrontendState, stranger: Stranger, isSeen: b
   return (
     only === undefined || only.name === stranger.name || (stranger.lists(only.name) && !isSeen)
   );
-}
-
-/**
- * Whether all founders have restarted without data, as with `--ephemeral`. Their new cluster has the same id. Another
- * identity of the old cluster would be a learner, or have a later epoch.
- */
-export function isRefounded(state: FrontendState, connected: Iterable<ReplicaHello>): boolean {
-  const { members = [], epoch = 0 } = state.known?.configuration ?? {};
-  const namesakes = [...connected].filter(
-    (hello) => hello.joins === null && hello.cluster.epoch <= epoch && !isMember(state, hello),
-  );
-  return members.every(({ name }) => namesakes.some((each) => each.name === name));
 }

@@ -51,7 +51,6 @@ import { forgive, isSilent } from './routing.js';
 import { forgetHeld, noteHeld } from './queries/sharing.js';
 import {
   type Call,
-  firstConfiguration,
   type FrontendState,
   isMember,
   type LinkId,
@@ -85,7 +84,7 @@ export function step(state: FrontendState, event: FrontendEvent): FrontendEffect
       onReplicaUp(turn, event);
       break;
     case 'cluster-left':
-      state.known = firstConfiguration(state.self);
+      state.known = null;
       forgetAbsent(state);
       break;
     case 'replica-down':

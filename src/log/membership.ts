@@ -16,8 +16,7 @@ import { type KeptSeals, Seals } from './seals.js';
 
 export interface Member {
   readonly name: Name;
-  /** Null while the cluster is forming (rule C7). */
-  readonly id: MemberId | null;
+  readonly id: MemberId;
   /** The address that other processes dial. */
   readonly address: string;
 }
@@ -195,11 +194,6 @@ export class Membership {
     return this.#cut;
   }
 
-  /** Whether this is epoch 1 of a cluster from `--members`, which knows its members by name alone (rule C7). */
-  get isForming(): boolean {
-    return this.#configuration.members.some(({ id }) => id === null);
-  }
-
   get settled(): ReadonlyMap<Origin, Settlement> {
     return this.#settled;
   }
@@ -353,10 +347,7 @@ export class Membership {
         const { configuration } = change;
         assert(this.#isActivated, 'a configuration follows one that is activated');
         assert(configuration.epoch === this.#configuration.epoch + 1, 'epochs count up by one');
-        // Only the recorded identities report for epoch 1. A namesake has lost what its predecessor acknowledged.
-        this.#previous = this.isForming
-          ? { ...this.#configuration, members: configuration.members }
-          : this.#configuration;
+        this.#previous = this.#configuration;
         this.#configuration = configuration;
         this.#isActivated = false;
         for (const id of configuration.leaving) this.#retired.set(id, VectorTimestamp.zero);

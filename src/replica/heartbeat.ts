@@ -193,8 +193,6 @@ export function heartbeatOnNews(turn: ReplicaTurn): void {
 
 export function onHeartbeat(turn: ReplicaTurn, peer: MemberPeer, message: Heartbeat): void {
   peer.epoch = message.epoch;
-  const forming = peer.link === null ? undefined : turn.state.forming.peers.get(peer.link);
-  if (forming !== undefined) forming.isInSync = message.counted;
   peer.isLogOverflowing = message.isLogOverflowing === true;
   peer.absentLaggard = message.absentLaggard;
   peer.promises = Math.max(peer.promises, message.promises);

@@ -7,7 +7,7 @@ import type { FurtherPast } from '../log/causal-queue.js';
 import { aligned, byName, type RecordRow, type RequestRow, rowOf } from '../log/inspected-rows.js';
 import type { LogRecord } from '../log/record.js';
 import { holdingOf } from './gossip/branches/dropped-origins.js';
-import { holdersOf, keepsAll, releasedUpdates } from './gossip/compaction.js';
+import { holdersOf, releasedUpdates } from './gossip/compaction.js';
 import { omittedPast } from './gossip/membership/closed-origins.js';
 import { formsOf } from './gossip/waiting.js';
 import type { ReplicaState } from './state.js';
@@ -65,7 +65,7 @@ function newestRecords(state: ReplicaState): RecordRow[] {
   const whyKept = (position: number): Obstacle => {
     const [peers, reports] = [unreported(position), uncounted(position)];
     if (peers.length > 0) return { kind: 'peers', names: peers };
-    if (reports.length === 0) return { kind: keepsAll(state) ? 'forming' : 'earlier-record' };
+    if (reports.length === 0) return { kind: 'earlier-record' };
     if (self.branch !== undefined) return { kind: 'branches' };
     const names = reports.filter((name) => state.peers.get(name)?.timestamp.leq(value) !== true);
     return names.length > 0 ? { kind: 'reports', names } : { kind: 'next-reports', names: reports };

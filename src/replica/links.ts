@@ -13,9 +13,8 @@ import { isDistant } from './gossip/state.js';
 import { noteTold } from './gossip/timestamp-table.js';
 import { dropWaitingOf } from './gossip/waiting.js';
 import { endQuiet, sendHeartbeat } from './heartbeat.js';
-import { areBothForming, noteStart, objectionTo, refuseStart } from './members/fence.js';
+import { noteStart, objectionTo, refuseStart } from './members/fence.js';
 import { addPeer, forgetStrangers } from './members/follow-log.js';
-import { isLatecomer, rejectLatecomer } from './members/forming.js';
 import { dropOperatorsOf } from './members/operators.js';
 import { tellGivenUp } from './members/release.js';
 import type { MemberPeer } from './members/state.js';
@@ -45,11 +44,8 @@ export function onLinkUp(
     sendHeartbeat(turn, link);
     return tellConfiguration(turn, link);
   }
-  if (isLatecomer(state, counterpart)) return rejectLatecomer(turn, link, counterpart);
   const objection = objectionTo(turn, state.peers.get(counterpart.name), counterpart);
   if (objection !== null) return refuseStart(turn, link, objection);
-  if (areBothForming(state, counterpart) && !state.peers.has(counterpart.name)) return;
-  if (counterpart.isForming === true) state.forming.peers.set(link, { isInSync: false });
   const peer = addPeer(state, counterpart.name, counterpart.address);
   // A newer connection replaces an older one whose end is not noticed yet, never the reverse.
   if (peer.link !== null && link < peer.link) {
@@ -111,7 +107,6 @@ export function onLinkDown(turn: ReplicaTurn, link: LinkId): void {
   dropAskersOf(turn, link);
   dropOperatorsOf(turn, link);
   state.lastHeartbeats.delete(link);
-  state.forming.peers.delete(link);
   if (state.frontends.delete(link)) {
     state.telling.frontendChanges++;
     return dropWaitingOf(turn, link);

@@ -15,8 +15,7 @@ export function isShared(state: ReplicaState, origin: Origin, seq: number): bool
   let holders = 0;
   for (const { name, id } of membership.configuration.members) {
     const peer = peers.get(name);
-    const isSame = id === null || peer?.memberId === id;
-    const held = name === self.name ? durable : isSame ? peer?.timestamp : undefined;
+    const held = name === self.name ? durable : peer?.memberId === id ? peer.timestamp : undefined;
     if (seq <= (held?.get(origin) ?? 0)) holders++;
   }
   return holders >= copiesIn(membership.configuration);

@@ -109,7 +109,7 @@ function stateOf(state: ReplicaState): Omit<SnapshotState, 'forced' | 'log'> {
     ids: state.ids.kept(),
     archive: state.archive.kept(),
     lastRecords: state.lastRecords.kept(),
-    membership: membership.isForming ? null : membership.kept(),
+    membership: membership.kept(),
   };
 }
 

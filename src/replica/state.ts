@@ -3,11 +3,12 @@
  * `ReplicaState`. Only `step` changes it, in place.
  */
 
+import { assert } from '../base/assert.js';
 import type { Name } from '../base/ids.js';
 import { LIMITS } from '../base/limits.js';
 import type { Random } from '../base/random.js';
 import { type KeptOrder, NO_FORCED } from '../log/forced-log.js';
-import { founded, type KeptMembership, Membership } from '../log/membership.js';
+import { type KeptMembership, Membership } from '../log/membership.js';
 import { type KeptResults, ResultsTable } from '../log/results-table.js';
 import { NOTHING_COMPACTED } from '../log/update-log.js';
 import { ZERO_STAMP } from '../timestamp/stamp.js';
@@ -42,7 +43,7 @@ export type ReplicaTurn = Turn<ReplicaState>;
 /** The part of a snapshot that is the core's; the database is the driver's (rule A14). */
 export interface SnapshotState extends GossipSnapshot {
   readonly results: KeptResults;
-  /** Null: the members are those that the replica is started with. */
+  /** Null in stored data that know their members by name alone (rule C7). */
   readonly membership: KeptMembership | null;
   /** The forced log as it was; null: the journal has all of it. */
   readonly forced: KeptOrder | null;
@@ -61,7 +62,6 @@ export const DEFAULT_TUNING: ReplicaTuning = {
   keepsBacklog: true,
   quotaBytes: LIMITS.quotaBytes,
   recoversPair: false,
-  formingMs: null,
   keepsHistory: false,
   trace: false,
 };
@@ -83,7 +83,8 @@ export function emptyState(
   snapshot: SnapshotState,
   random: Random,
 ): ReplicaState {
-  const membership = new Membership(snapshot.membership ?? formingMembership(self));
+  assert(snapshot.membership !== null, 'a start knows its members');
+  const membership = new Membership(snapshot.membership);
   const others = membership.configuration.members.filter(({ name }) => name !== self.name);
   const gossipState = emptyGossipState(membership, snapshot);
   const results = new ResultsTable(tuning.resultTtlMs, snapshot.results, gossipState.ids);
@@ -109,10 +110,4 @@ export function emptyState(
   state.toldEpoch = toldEpoch(state);
   assignRoles(state);
   return state;
-}
-
-/** Builds epoch 1 from the names in `--members` (rule C7). */
-function formingMembership({ members }: ReplicaIdentity): KeptMembership {
-  const named = (members ?? []).map((name) => ({ name, id: null, address: '' }));
-  return founded(named, 1);
 }

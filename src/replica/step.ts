@@ -71,11 +71,7 @@ export function startReplica(
   }
   const turn: ReplicaTurn = { state, nowMs, effects: [] };
   restoreForced(turn, recovered.snapshot.forced, recovered.transitions);
-  const { configuration, isForming } = state.membership;
-  // A damaged journal may have lost epoch 2, so its member must not count in epoch 1 before it has met all members.
-  const isDamaged = recovered.hasForgotten || recovered.mustRecover !== null;
-  const isStartGranted = isForming && !isDamaged;
-  state.label = { epoch: configuration.epoch, isStartGranted };
+  state.label = { epoch: state.membership.configuration.epoch, isStartGranted: false };
   assert(
     recovered.snapshot.valueTimestamp.leq(state.durable),
     'the snapshot holds more than the log',
@@ -107,7 +103,7 @@ export function step(state: ReplicaState, event: ReplicaEvent): ReplicaEffect[] 
 function haltWhereAlone({ state, effects }: ReplicaTurn): void {
   const { membership, self } = state;
   const hasPeers = membership.configuration.members.length > 1 || self.branch !== undefined;
-  if (membership.isForming || hasPeers) return;
+  if (hasPeers) return;
   const message = `the journal of ${self.name} is damaged, and its readable part lists no other member: ${REPLACE_REPLICA}`;
   effects.push({ kind: 'halt', message });
 }

@@ -198,7 +198,7 @@ const CLUSTER = {
   ).default(null),
   members: flag(
     '--members NAME=HOST:PORT,…',
-    'the replicas that found the cluster together',
+    'short for --join and --replace, with --init at the alphabetically first name',
     members,
   ).default([]),
   clusterId: flag(
@@ -235,7 +235,10 @@ const DIAGNOSTICS = {
 
 export const REPLICA_FLAGS = {
   ...IDENTITY,
-  init: toggle('--init', 'create a new cluster, unless the replica finds an existing one'),
+  init: toggle(
+    '--init',
+    'create a new cluster, once all replicas in --join or --discover report that they have none',
+  ),
   ...CLUSTER,
   replace: toggle(
     '--replace',

@@ -1,10 +1,11 @@
 /** Plays the supervisor and the DNS for the workloads of a recipe. Machine 4 is the operator's. */
 
-import { execFileSync } from 'node:child_process';
+import { execFileSync, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
+import { foldersOnPath, folderWith } from '../../bench/beside/programs.js';
 import { until } from '../../lab/processes/until.js';
 import { drawSecret } from '../../src/platform/access/shared-keys.js';
 import { Machines } from '../../lab/processes/machines.js';
@@ -12,6 +13,12 @@ import type { Workload } from './recipes.js';
 import { pin } from './sandbox.js';
 
 const RESTART_MS = 300;
+const PROGRAMS = ['bwrap', 'curl', 'dnsmasq', 'ip', 'kubectl', 'pgrep', 'prometheus', 'setpriv'];
+
+/** A deployment needs root, and these programs. */
+export const canDeploy = (): boolean =>
+  PROGRAMS.every((name) => folderWith([name], foldersOnPath()) !== null) &&
+  spawnSync('unshare', ['--net', '--mount', 'true']).status === 0;
 
 /** A command on the operator's machine, in the folder `operator`. */
 export const operator = (...command: readonly string[]): Workload => ({

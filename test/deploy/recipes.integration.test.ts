@@ -1,14 +1,13 @@
 /** Replays the files in deploy/ with their own commands, environment, restrictions, probes and restart policy. */
 
-import { execFileSync, spawnSync } from 'node:child_process';
+import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { foldersOnPath, folderWith } from '../../bench/beside/programs.js';
 import { makeAuthority, makeCertificate, type Pem } from '../../lab/processes/certificates.js';
 import { until } from '../../lab/processes/until.js';
 import { SMALL_BYTES } from '../../src/platform/files/file-bytes.js';
 import { read, ROOT } from '../docs/pages.js';
-import { Deployment, operator, type Supervised } from './deployment.js';
+import { canDeploy, Deployment, operator, type Supervised } from './deployment.js';
 import {
   COMPOSE,
   composeWorkloads,
@@ -21,7 +20,16 @@ import {
 
 const IPV4 = '10.0.0.';
 const IPV6 = 'fd00::';
-const PROGRAMS = ['bwrap', 'curl', 'dnsmasq', 'ip', 'kubectl', 'pgrep', 'prometheus', 'setpriv'];
+
+/** The first replica of a template, without the peers that it would wait for. */
+const firstAlone = ([first = expect.fail()]: readonly Workload[]): Workload => ({
+  ...first,
+  command: first.command.map((word) =>
+    word
+      .replace(/^10\.0\.0\.2:7200,.*/, '10.0.0.1:7200')
+      .replaceAll(/,hearsay-rm-\d\.\$replicas:7200/g, ''),
+  ),
+});
 
 interface Recipe {
   readonly workloads: () => readonly Workload[];
@@ -51,9 +59,7 @@ describe('deployment recipes (left out without root, or without one of their pro
     until(`${pattern} on stderr`, async () => pattern.test(process.stderr()));
 
   before(function () {
-    const isInstalled = PROGRAMS.every((name) => folderWith([name], foldersOnPath()) !== null);
-    if (!isInstalled || spawnSync('unshare', ['--net', '--mount', 'true']).status !== 0)
-      this.skip();
+    if (!canDeploy()) this.skip();
   });
 
   afterEach(function () {
@@ -164,7 +170,10 @@ describe('deployment recipes (left out without root, or without one of their pro
   });
 
   describe('hearsay-replica.service and hearsay-frontend.service', () => {
-    const workloads = () => ['hearsay-replica', 'hearsay-frontend'].flatMap(systemdWorkloads);
+    const workloads = () => [
+      firstAlone(systemdWorkloads('hearsay-replica')),
+      ...systemdWorkloads('hearsay-frontend'),
+    ];
     deploy({ workloads, client: '--frontend 10.0.0.1:7100' }, 1);
 
     it('also starts from an older unit, which forbids netlink', async () => {
@@ -235,7 +244,7 @@ describe('deployment recipes (left out without root, or without one of their pro
   // The replay of kustomization.yaml runs all three pods.
   describe('kubernetes.yaml, with its first pod', () => {
     const recipe = {
-      workloads: () => kubernetesWorkloads(read('deploy/kubernetes.yaml'), IPV4).slice(0, 1),
+      workloads: () => [firstAlone(kubernetesWorkloads(read('deploy/kubernetes.yaml'), IPV4))],
       resolver: POD_RESOLVER,
       client: `--frontend ws://hearsay.${NAMESPACE}.svc:7100`,
     };

@@ -98,7 +98,6 @@ interface ComposeService {
   readonly mem_limit: string;
   readonly volumes: (string | BindMount)[];
   readonly ports: string[];
-  readonly networks: { readonly default: { readonly aliases: string[] } };
   readonly healthcheck: { readonly test: string[] };
 }
 
@@ -112,7 +111,7 @@ export const composeWorkloads = (): Workload[] =>
   Object.entries(COMPOSE.services).map(([name, service], index) => ({
     ...IMAGE,
     machine: index + 1,
-    dnsNames: [name, ...service.networks.default.aliases],
+    dnsNames: [name],
     command: wordsOf(`${service.entrypoint ?? IMAGE.entrypoint.join(' ')} ${service.command}`),
     environment: service.environment,
     secrets: Object.fromEntries(

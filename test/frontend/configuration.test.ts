@@ -253,7 +253,7 @@ describe('reported configurations', () => {
     expect(frontend.state.known?.configuration.epoch).to.equal(3);
   });
 
-  it('replace the members of --members', () => {
+  it('replace the known members', () => {
     const frontend = new TestFrontend();
     frontend.configured(7, [1]);
     expect(frontend.state.known?.configuration.epoch).to.equal(7);

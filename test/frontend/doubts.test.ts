@@ -68,19 +68,6 @@ describe('copies', () => {
     expect(done.copies).to.equal(2);
   });
 
-  it('on a lost disk do not count in a forming cluster', () => {
-    const frontend = new TestFrontend({ members: 2, isForming: true });
-    frontend.update();
-    frontend.acknowledges(1);
-    frontend.hushed.add(2);
-    frontend.down(1);
-    expect(asked(frontend.up(1, 'd2'), 'update'), 'it is sent there again').to.deep.equal([1]);
-    expect(replies(frontend.acknowledges(1, { timestamp: ts({ 1: 9 }) }))).to.deep.equal([]);
-    const done = reply(frontend.acknowledges(2), 'updated');
-    expect(done.copies).to.equal(2);
-    expect(done.timestamp, 'the record of the lost disk is not told').to.deep.equal(ts({ 1: 9 }));
-  });
-
   it('of a replica that only started again count once', () => {
     const frontend = new TestFrontend({ members: 2 });
     frontend.update();

@@ -150,18 +150,15 @@ export class TestFrontend {
       readonly up?: readonly number[];
       /** With false, no replica has sent a configuration yet. */
       readonly isConfigured?: boolean;
-      /** The front end knows only the names of `--members` (rule C7). */
-      readonly isForming?: boolean;
       /** The number of the branch that shares the front end's process. */
       readonly branch?: number;
     } = {},
   ) {
     const numbers = Array.from({ length: init.members ?? 3 }, (_, i) => i + 1);
-    const members = init.isForming === true ? numbers.map(nameOf) : null;
-    const self = { name: 'fe-1' as Name, members, firstRequestId: 100 };
+    const self = { name: 'fe-1' as Name, firstRequestId: 100 };
     const branch = init.branch && { isAtBranch: true as const, ownReplica: nameOf(init.branch) };
     this.state = emptyState({ ...self, ...(branch || null) }, { trace: false });
-    if (members === null && init.isConfigured !== false) this.configured(1, numbers);
+    if (init.isConfigured !== false) this.configured(1, numbers);
     for (const number of init.up ?? numbers) this.up(number);
   }
 

@@ -103,7 +103,7 @@ async function recovered(parts: readonly Uint8Array[]): Promise<void> {
   disk.snapshots.set(0, snapshot);
   const database = await openSqlDatabase();
   try {
-    const found = await inWords(() => recoverReplica(new MemoryJournal(disk), database, false));
+    const found = await inWords(() => recoverReplica(new MemoryJournal(disk), database));
     if (found !== undefined) expect(found.lastGroup).to.equal(2);
   } finally {
     database.close();

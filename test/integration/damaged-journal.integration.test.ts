@@ -34,7 +34,7 @@ const UPDATES = 20;
 
 const DAMAGE = /the journal is damaged from group \d+ on .*moved to/;
 
-const REFUSAL = /damaged from group \d+ .* no other member to repair it from/;
+const REFUSAL = /is damaged, and its readable part lists no other member/;
 
 /** How a start with a damaged journal went. */
 interface Start {
@@ -88,14 +88,13 @@ describe('a replica whose journal was damaged while it was down', () => {
       const journal = await openLevelJournal({ folder, create: false });
       const database = await openSqlDatabase();
       try {
-        const recovered = await recoverReplica(journal, database, isOnlyMember);
+        const recovered = await recoverReplica(journal, database);
         const memberId = memberIdOf('rm-1' as Name, 'test');
         const { effects } = startReplica(
           {
             name: 'rm-1' as Name,
             memberId,
             origin: originOf(memberId, 'again'),
-            members: ['rm-1' as Name],
             ...{ address: '', boot: { number: 1, nonce: 'test' } },
             ...{ versions: [1, 1] as const, joins: null },
           },
@@ -104,6 +103,8 @@ describe('a replica whose journal was damaged while it was down', () => {
           0,
           new SeededRandom(1),
         );
+        const halts = effects.flatMap((effect) => (effect.kind === 'halt' ? [effect.message] : []));
+        if (isOnlyMember && halts.some((message) => REFUSAL.test(message))) return REFUSED;
         const executed = effects.flatMap((effect) =>
           effect.kind === 'apply' ? [effect.body] : [],
         );

@@ -57,7 +57,7 @@ describe('a replica with --state disk', () => {
   }
 
   before(async () => {
-    cluster = await ProcessCluster.open({ replicas: 2, frontends: 1, meet: 'join' });
+    cluster = await ProcessCluster.open({ replicas: 2, frontends: 1, meet: 'join', founders: 1 });
     folder = join(cluster.dataDir, 'rm-1', 'state');
     await Promise.all([
       start('rm-1', '--cluster-id', 'ondisk0123456789', ...ON_DISK),

@@ -17,19 +17,18 @@ export class HostileCluster {
   readonly #pids: Map<string, number | null>;
   readonly #witness: Witness;
 
-  /** Without rm-1, the cluster stays forming. It then knows its members by name alone, so an impostor gets furthest (rule C7). */
-  static async start({ replicas = 3, staysForming = false } = {}): Promise<HostileCluster> {
-    const init = { replicas, frontends: 1, gossipLog: 'on' } as const;
-    const processes = await (staysForming ? ProcessCluster.open(init) : ProcessCluster.start(init));
-    if (staysForming) await processes.start(...processes.names('replica').slice(1), 'fe-1');
-    // No member of a new cluster is in sync before it has met all others.
-    const consistency = staysForming ? 'causal' : 'fresh';
-    return new HostileCluster(processes, await processes.client([], { user: '1', consistency }));
+  /** Without rm-1, an impostor can take that member's name. */
+  static async start({ replicas = 3, lacksFirst = false } = {}): Promise<HostileCluster> {
+    const processes = await ProcessCluster.start({ replicas, frontends: 1, gossipLog: 'on' });
+    if (lacksFirst) await processes.part('rm-1').end();
+    return new HostileCluster(processes, await processes.client([], { user: '1' }));
   }
 
   private constructor(processes: ProcessCluster, client: Client) {
     this.processes = processes;
-    this.#pids = new Map(processes.parts.map(({ name, pid }) => [name, pid]));
+    this.#pids = new Map(
+      processes.parts.flatMap(({ name, pid }) => (pid === null ? [] : [[name, pid]])),
+    );
     this.#witness = new Witness(client, 'witness');
   }
 

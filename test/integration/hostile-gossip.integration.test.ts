@@ -44,7 +44,7 @@ describe('a replica with a lying peer', () => {
   let liar: ReplicaHello;
 
   before(async () => {
-    cluster = await HostileCluster.start({ staysForming: true });
+    cluster = await HostileCluster.start({ lacksFirst: true });
     replica = await replicaHelloAt(cluster.part('rm-2').address);
     liar = impostorHello(replica, 'rm-1');
   });

@@ -18,7 +18,7 @@ describe('the handshake', () => {
   let replica: ReplicaHello;
 
   before(async () => {
-    cluster = await HostileCluster.start({ staysForming: true });
+    cluster = await HostileCluster.start({ lacksFirst: true });
     replica = await replicaHelloAt(cluster.part('rm-2').address);
   });
 
@@ -102,11 +102,9 @@ describe('the handshake', () => {
     }
   });
 
-  it("rejects a replica with an unlisted name, or with the receiver's name", async () => {
-    const words = /rm-7 is not among rm-2's other members \(rm-1, rm-3\)/;
-    await expectRefusal('rm-2', [impostorHello(replica, 'rm-7')], 'INVALID', words);
-    const itself = /rm-2 is not among rm-2's other members/;
-    await expectRefusal('rm-2', [impostorHello(replica, 'rm-2')], 'INVALID', itself);
+  it("rejects a replica with the receiver's name", async () => {
+    const words = /rm-2 is the name of this replica/;
+    await expectRefusal('rm-2', [impostorHello(replica, 'rm-2')], 'REFUSED', words);
   });
 
   it('rejects a replica that began with another state', async () => {
@@ -115,9 +113,9 @@ describe('the handshake', () => {
     await expectRefusal('rm-2', [hello], 'INVALID', words);
   });
 
-  it('rejects a second link from a member that this replica dials', async () => {
-    const words = /rm-2 dials rm-3, so this second connection is not needed/;
-    await expectRefusal('rm-2', [impostorHello(replica, 'rm-3')], 'UNAVAILABLE', words);
+  it('rejects another identity with the name of a connected member', async () => {
+    const words = /rm-3 is the name of rm-3\.\w+, which is connected/;
+    await expectRefusal('rm-2', [impostorHello(replica, 'rm-3')], 'REFUSED', words);
   });
 
   it('rejects a second hello', async () => {
@@ -137,7 +135,12 @@ describe('the handshake', () => {
     const peer = await Peer.greet(part.address, hello);
     await peer.first('heartbeat');
     // The log is in order, so a line about rm-1 would precede this rejection.
-    await expectRefusal('rm-2', [impostorHello(replica, 'rm-8')], 'INVALID', /rm-8 is not among/);
+    await expectRefusal(
+      'rm-2',
+      [{ ...impostorHello(replica, 'rm-8'), initialHash: 'cafe' }],
+      'INVALID',
+      /rm-8 began with/,
+    );
     expect(part.said.slice(from)).not.to.contain('replaces this one');
     peer.close();
   });

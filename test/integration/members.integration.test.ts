@@ -60,7 +60,7 @@ describe('members that come back as others', () => {
 
   before(async () => {
     // One address more than there are replicas: nobody answers there.
-    cluster = await ProcessCluster.open({ replicas: 4, frontends: 1, meet: 'join' });
+    cluster = await ProcessCluster.open({ replicas: 4, frontends: 1, meet: 'join', founders: 3 });
     await cluster.start(...NAMES, 'fe-1');
     client = await patientClient();
   });

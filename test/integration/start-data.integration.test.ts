@@ -37,6 +37,8 @@ describe('a replica on data that it cannot use', () => {
   const words = (data: string, name = 'rm-1', service = 'kv'): string[] => [
     ...['replica', '--name', name, '--listen', `127.0.0.1:${port}`, '--service', service],
     ...['--members', `${name}=127.0.0.1:${port}`, '--data', data],
+    // With an id, the founder does not listen for 3 s.
+    ...['--cluster-id', 'startdata0000001'],
   ];
 
   async function serves(): Promise<void> {

@@ -28,7 +28,13 @@ describe('parts that are started in a cluster of hungry', () => {
 
   /** One front end, then three replicas; the one that founds runs an older program. */
   before(async () => {
-    const wanted = { replicas: 9, frontends: 1, service: 'hungry', meet: 'join' } as const;
+    const wanted = {
+      replicas: 9,
+      frontends: 1,
+      service: 'hungry',
+      meet: 'join',
+      founders: 3,
+    } as const;
     cluster = await ProcessCluster.open(wanted);
     cluster.part('fe-1').start();
   });

@@ -2,7 +2,7 @@
 
 import type * as assertions from '../../src/base/assert.js';
 import type * as forcedLog from '../../src/log/forced-log.js';
-import type * as hold from '../../src/server/replica/disk/log-hold.js';
+import type * as hold from '../../src/server/replica/backlog/log-hold.js';
 import type * as turns from '../../src/server/replica/disk/snapshot-lock.js';
 import type * as saver from '../../src/server/replica/disk/snapshot-saver.js';
 import type * as counted from '../../src/replica/gossip/membership/counted.js';
@@ -129,7 +129,7 @@ export const EXCHANGE_MUTANTS: readonly Mutant[] = [
     rule: 'A13',
     about: 'members compact the records that follow the snapshot of a joiner',
     wrappers: [
-      wrap<typeof hold>('src/server/replica/disk/log-hold.ts', {
+      wrap<typeof hold>('src/server/replica/backlog/log-hold.ts', {
         LogHold: (LogHold) =>
           class extends LogHold {
             override extend(): void {}

@@ -8,19 +8,21 @@ import type * as dns from '../../src/platform/discovery/dns-name.js';
 import { FirstLook } from '../../src/platform/discovery/polling.js';
 import type * as membership from '../../src/log/membership.js';
 import type * as whichCluster from '../../src/server/shared/which-cluster.js';
+import type * as probe from '../../src/server/replica/lifecycle/cluster-probe.js';
+import type * as ask from '../../src/server/shared/ask.js';
 import type * as clocks from '../../src/replica/gossip/retention/clocks.js';
 import type * as collect from '../../src/replica/gossip/compaction.js';
 import type * as horizon from '../../src/replica/gossip/retention/horizon.js';
 import type { GossipState } from '../../src/replica/gossip/state.js';
 import type * as table from '../../src/replica/gossip/timestamp-table.js';
 import type * as claim from '../../src/replica/members/fence.js';
-import type * as forming from '../../src/replica/members/forming.js';
 import type * as recover from '../../src/replica/members/recover.js';
 import type * as propose from '../../src/replica/members/propose.js';
 import { mayOrderChange, orderChange } from '../../src/replica/order/order.js';
 import type * as log from '../../src/replica/order/write-log.js';
 import type * as snapshots from '../../src/replica/snapshots.js';
 import type { ReplicaState, SnapshotState } from '../../src/replica/state.js';
+import { PeerRefusal } from '../../src/server/shared/ask.js';
 import type { Mutant, Wrapper } from './mutant.js';
 import { override, pretending, wrap } from './wrappers.js';
 
@@ -149,7 +151,7 @@ export const IDENTITY_MUTANTS: readonly Mutant[] = [
           for (const { name, memberId: id, address, joins, link } of peers.values()) {
             if (joins !== 'add' || link === null || members.some((each) => each.id === id))
               continue;
-            if (!membership.isActivated || !mayOrderChange(turn)) continue;
+            if (id === null || !membership.isActivated || !mayOrderChange(turn)) continue;
             const next = {
               epoch: epoch + 1,
               members: [...members, { name, id, address }],
@@ -337,12 +339,10 @@ export const IDENTITY_MUTANTS: readonly Mutant[] = [
     rule: 'C1',
     about: 'a founder founds at once where it was told no address, though members miss it',
     wrappers: [
-      wrap<typeof whichCluster>('src/server/shared/which-cluster.ts', {
+      wrap<typeof probe>('src/server/replica/lifecycle/cluster-probe.ts', {
         ClusterProbe: (ClusterProbe) =>
           class extends ClusterProbe {
-            constructor(init: whichCluster.ClusterProbeInit) {
-              super({ ...init, listens: false });
-            }
+            override readonly listenMs = 0;
           },
       }),
     ],
@@ -393,14 +393,19 @@ export const IDENTITY_MUTANTS: readonly Mutant[] = [
     },
   },
   {
-    id: 'latecomer-is-not-retired',
+    id: 'silent-peer-has-no-cluster',
     rule: 'C1',
-    about: 'the primary never settles the records of an identity that served alone in epoch 1',
+    about: 'a founder takes the silence of a peer for the answer that the peer has no cluster',
     wrappers: [
-      wrap<typeof forming>('src/replica/members/forming.ts', {
-        unretiredLatecomers: () => () => [],
+      wrap<typeof ask>('src/server/shared/ask.ts', {
+        helloAt: (helloAt) => async (asker, address) => {
+          const answer = await helloAt(asker, address);
+          if (!(answer instanceof Error) || answer instanceof PeerRefusal) return answer;
+          const refusal = new PeerRefusal('UNAVAILABLE', answer.message);
+          return Object.assign(refusal, { notServing: { hasNoCluster: true } });
+        },
       }),
     ],
-    test: { file: 'test/world/members/forming.test.ts', title: 'served alone from an empty disk' },
+    test: { file: 'test/server/lifecycle/founding.test.ts', title: 'after a power cut' },
   },
 ];

@@ -362,7 +362,7 @@ describe('the outbox', function () {
 
   it('keeps showing why it waits for lost data, until it is reset', async () => {
     let device = new MemoryDevice();
-    const init = { members: 'listed', frontends: 3 } as const;
+    const init = { clusterId: 'samenamenewdata', frontends: 3 } as const;
     await Scene.play(async (scene) => {
       device = scene.device;
       const { store } = await scene.open();

@@ -216,7 +216,7 @@ describe('collecting the update log (A13)', () => {
     const { state } = replica;
     bothHear(replica, { 'rm-1': 1 });
     const extent = { after: ts({ 'rm-1': 1 }), upTo: ts({ 'rm-1': 2 }) };
-    replica.step({ kind: 'backlog-changed', extent, isDiskFull: false });
+    replica.step({ kind: 'backlog-changed', extent, isDiskFull: false, joiners: [] });
     expect(state.log.base, 'no snapshot').to.equal(0);
     save(replica);
     expect(state.log.base).to.equal(2);
@@ -224,21 +224,6 @@ describe('collecting the update log (A13)', () => {
       true,
       false,
     ]);
-  });
-
-  it('keeps every record while the cluster is forming, and names the remedy', () => {
-    const replica = new TestReplica({ isForming: true, tuning: { logLimit: 2 } }).peers();
-    replica.frontend();
-    for (let n = 1; n <= 4; n++) replica.update(body(n));
-    replica.durable();
-    save(replica);
-    bothHear(replica, { 'rm-1': 4 });
-    const { code, message } = sent(replica.update(body(5)), 'declined');
-    expect(code).to.equal('OVERLOADED');
-    expect(message).to.equal(
-      'rm-1 holds 4 updates and accepts no more until its cluster has formed from --members; ' +
-        'wait until all members are in sync',
-    );
   });
 });
 

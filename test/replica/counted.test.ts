@@ -44,18 +44,4 @@ describe('a replica is in sync for fresh queries (A10)', () => {
     replica.peer(2, ts({ 'rm-2': 5 }), { link: 22 });
     expect(isInSync(replica)).to.equal(true);
   });
-
-  for (const [disk, what] of [
-    ['d1', 'only with the records that a member reported before its restart'],
-    ['d2', 'without the records of a lost disk'],
-  ] as const) {
-    it(`in a forming cluster ${what}`, () => {
-      const recovered = { transitions: [{ mayVote: true }] };
-      const replica = new TestReplica({ members: 2, isForming: true, recovered });
-      replica.peer(2, ts({ 'rm-2': 7 }));
-      replica.down(12);
-      replica.peer(2, ts({}), { link: 22, start: 2, disk });
-      expect(isInSync(replica)).to.equal(disk === 'd2');
-    });
-  }
 });

@@ -78,11 +78,6 @@ describe('an inspection of a replica', () => {
     expect(notesIn(replica).at(-1)).to.equal('rm-1:1 executed; kept until the next report of rm-3');
     replica.hears(3, ts({ 'rm-1': 1, 'rm-3': 2 }));
     expect(notesIn(replica).at(-1)).to.equal('rm-1:1 can be discarded at the next snapshot');
-    const forming = connectedReplica({ isForming: true });
-    forming.update(body(1));
-    forming.durable();
-    for (const peer of [2, 3]) forming.hears(peer, ts({ 'rm-1': 1 }));
-    expect(notesIn(forming)).to.deep.equal(['rm-1:1 executed; kept until the cluster has formed']);
   });
 
   it('names what a record waits for, inside and outside the log', () => {

@@ -147,12 +147,6 @@ describe('connections of a replica', () => {
     expect(linksOf(replica.durable(), 'gossip')).to.deep.equal([22]);
   });
 
-  it('a forming replica ignores a peer that --members does not name', () => {
-    replica = new TestReplica({ isForming: true });
-    expect(replica.peer(9)).to.deep.equal([]);
-    expect(replica.down(19)).to.deep.equal([]);
-  });
-
   it('what a peer lacks by its hello is sent to it, whole, from the first gap on', () => {
     for (let n = 1; n <= 3; n++) replica.update(body(n));
     replica.durable();

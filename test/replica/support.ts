@@ -149,8 +149,6 @@ const memberNamed = (name: Name) => ({ name, id: memberOf(name), address: '' });
 
 interface TestReplicaInit {
   readonly members?: number;
-  /** The cluster is in epoch 1 of `--members` (rule C7). @default false */
-  readonly isForming?: boolean;
   readonly name?: string;
   /** The number of this start. @default 1 */
   readonly start?: number;
@@ -177,8 +175,7 @@ export class TestReplica {
   constructor(init: TestReplicaInit = {}) {
     const name = (init.name ?? 'rm-1') as Name;
     const members = Array.from({ length: init.members ?? 3 }, (_, i) => `rm-${i + 1}` as Name);
-    const isForming = init.isForming === true;
-    const first = isForming ? EMPTY_SNAPSHOT : foundation(members.map(memberNamed));
+    const first = foundation(members.map(memberNamed));
     const snapshot = { ...first, ...init.recovered?.snapshot };
     const recovered = { ...NOTHING_RECOVERED, ...init.recovered, snapshot };
     this.#disk = new Disk(name, recovered.snapshot);
@@ -188,14 +185,11 @@ export class TestReplica {
     }
     this.#disk.sync(this.#disk.written);
     this.#core = new Core({
-      identity: {
-        ...identityOf(name, memberOf(name), init.start),
-        members: isForming ? members : null,
-      },
+      identity: identityOf(name, memberOf(name), init.start),
       tuning: { ...DEFAULT_TUNING, gossipPauseMs: 0, ...init.tuning },
       ...{ recovered, nowMs: this.nowMs, random: new SeededRandom(1) },
       ...{ disk: this.#disk, service: new Stock() },
-      epochs: isForming ? null : new EpochAudit(name, memberOf(name)),
+      epochs: new EpochAudit(name, memberOf(name)),
       surroundings: {
         ...{ send: () => {}, outside: () => {}, executed: () => {} },
         done: (effects) => {

@@ -589,6 +589,11 @@ export const MESSAGES: { readonly [Kind in MessageKind]: fc.Arbitrary<MessageOf<
     resume: fc.option(fc.record({ hash: digest, offset: whole })),
     isStreamed: fc.boolean(),
   }),
+  'not-serving': of('not-serving', {
+    message: text,
+    hasNoCluster: fc.boolean(),
+    founderId: fc.option(memberId),
+  }),
   'snapshot-part': of('snapshot-part', {
     hash: digest,
     size: whole,

@@ -108,7 +108,7 @@ export const aFinal: fc.Arbitrary<Final> = fc.record({ origin: anOrigin, final: 
 export const aConfiguration: fc.Arbitrary<Configuration> = fc.record(
   {
     epoch: positive,
-    members: fc.array(fc.record({ name, id: fc.option(memberId), address: text }), {
+    members: fc.array(fc.record({ name, id: memberId, address: text }), {
       maxLength: 4,
     }),
     leaving: fc.array(memberId, { maxLength: 2 }),

@@ -41,7 +41,7 @@ const messages = Object.entries(MESSAGES).map(([kind, make]) => [
 
 // As a draw may come: whole, and yet a float.
 const firstRequestId = [1.5].reduce((product, factor) => product * factor, 2);
-const self = { name: 'fe-1' as Name, members: null, firstRequestId };
+const self = { name: 'fe-1' as Name, firstRequestId };
 const { nextRequestId } = emptyState(self, { trace: false });
 
 console.log(

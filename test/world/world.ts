@@ -10,12 +10,6 @@ import { openSqlDatabase } from '../../src/engine/sqlite/sql-database.js';
 import { RawFrontend } from './raw-frontend.js';
 import { TravellingClient } from './travelling-client.js';
 
-/** Keeps a cluster from `--members` in epoch 1, as an outdated process does during an upgrade (rule C7). */
-export const FORMING = {
-  members: 'listed',
-  tuning: { formingMs: Number.POSITIVE_INFINITY },
-} as const;
-
 /** A condition may also depend on the time alone. */
 const UNCHECKED_MS = 50;
 

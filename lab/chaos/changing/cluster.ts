@@ -33,7 +33,7 @@ export class ChangingCluster implements Reachable {
   static async open(init: ChangingInit): Promise<ChangingCluster> {
     return new ChangingCluster(
       await ProcessCluster.open({
-        ...{ ...init, replicas: REPLICAS_MOST, meet: 'join' },
+        ...{ ...init, replicas: REPLICAS_MOST, meet: 'join', founders: 1 },
         replicaWords: ['--replace', ...(init.keepsHistory ? KEEP_HISTORY : [])],
       }),
     );

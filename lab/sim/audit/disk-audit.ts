@@ -34,7 +34,7 @@ export class DiskAudit {
   readonly #forced: ForcedLog;
   /** The configurations in the log. A truncation removes them. */
   #configurations: readonly { readonly seq: number; readonly brought: Configuration }[] = [];
-  /** The snapshot's configuration; null while the cluster is forming. */
+  /** The snapshot's configuration. */
   readonly #first: Configuration | null;
 
   /** Audits a directory that was created from `snapshot`. */
@@ -164,8 +164,7 @@ export class DiskAudit {
     // A replica that restores its own view from its peers does not begin the view again.
     if (!isSameBallot(lnv, this.#forced.view) || this.#book.hasBegun(lnv)) return null;
     const configuration = this.#configuration;
-    // The configuration of a forming cluster names no identities to count.
-    if (configuration === null || configuration.members.some(({ id }) => id === null)) return null;
+    if (configuration === null) return null;
     return this.#book.beginView(lnv, this.#member) ?? this.#book.checkPromises(lnv, configuration);
   }
 }

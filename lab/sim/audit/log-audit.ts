@@ -8,7 +8,7 @@ import { decodeSnapshot } from '../../../src/server/replica/disk/snapshot.js';
 import { EMPTY_SNAPSHOT, type SnapshotState } from '../../../src/replica/state.js';
 import type { VectorTimestamp } from '../../../src/timestamp/vector-timestamp.js';
 import type { MemoryDisk } from '../../../src/platform/journal/memory-journal.js';
-import { hasIdentity, InvariantBook, type RecordName } from '../../invariants/book.js';
+import { InvariantBook, type RecordName } from '../../invariants/book.js';
 import type { Violation } from '../../invariants/names.js';
 import { DiskAudit } from './disk-audit.js';
 
@@ -79,7 +79,7 @@ export class LogAudit {
     const audits = disks.flatMap((disk) => {
       const watched = this.#watched.get(disk);
       if (watched === undefined) return [];
-      return members.some((each) => hasIdentity(each, watched.member)) ? [watched.audit] : [];
+      return members.some((each) => each.id === watched.member) ? [watched.audit] : [];
     });
     const isHeld = ({ origin, seq }: RecordName): boolean =>
       audits.some((audit) => audit.holds(origin, seq));
@@ -93,7 +93,7 @@ export class LogAudit {
     const held = this.heldBy(disks);
     const ids = disks.map((disk) => this.#watched.get(disk)?.member);
     const members = this.book.membership?.configuration.members ?? [];
-    const survivors = members.filter(({ id }) => id !== null && ids.includes(id));
+    const survivors = members.filter(({ id }) => ids.includes(id));
     this.book.isWaived = (update) => {
       if (!held.has(update) && this.book.countAcknowledgers(update, survivors) === 0)
         this.declaredLost.add(update);

@@ -12,7 +12,7 @@ import type { Transport } from '../../../src/platform/ports/transport.js';
 import type { Boot } from '../../../src/wire/messages/membership.js';
 import type { Message } from '../../../src/wire/messages.js';
 import { type Tap, TappedTransport } from '../hosts/tapped-transport.js';
-import { firstViolation, hasIdentity } from '../../invariants/book.js';
+import { firstViolation } from '../../invariants/book.js';
 import { epochOf, needsClaim } from '../../invariants/epochs.js';
 import { CutCounter } from './cut-counter.js';
 import { GroupFeatures } from './group-features.js';
@@ -158,7 +158,7 @@ export class WireAudit {
       return `I25: ${member} tells epoch ${epoch}, which nobody knows to be committed`;
     }
     if (!needsClaim(message)) return null;
-    if (!configuration.members.some((each) => hasIdentity(each, member))) {
+    if (!configuration.members.some((each) => each.id === member)) {
       return `I25: ${member} tells epoch ${epoch}, of which it is no member`;
     }
     const told = this.#told.get(member) ?? { boot, epoch, before: 0 };

@@ -14,6 +14,8 @@ export interface FaultKind extends Fault<SimulatedScene> {
   readonly needsSites?: boolean;
   /** The kind is added to a plan by a draw of its own, so the seeds that tests name keep their other faults. */
   readonly inOneSeedOf?: number;
+  /** The random stream of that draw. @default the name */
+  readonly stream?: string;
 }
 
 export function leastReplicas(kind: FaultKind): number {

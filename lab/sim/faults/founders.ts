@@ -1,4 +1,4 @@
-/** Faults that could found a second cluster: a founder without its disk, and a DNS outage. */
+/** Faults that could found a second cluster: a founder without its disk, a power cut, and a DNS outage. */
 
 import { drawMs } from '../../faults/scene.js';
 import type { SimulatedScene } from '../scene.js';
@@ -59,6 +59,44 @@ const resolverAway: FaultKind = {
     world.dns.isAway = true;
     await world.pause(drawMs(random, 500, 8000));
     world.dns.isAway = false;
+    return true;
+  },
+};
+
+/**
+ * All members lose their power, and the founder its disk. It starts first, and lists its peers. Only their silence
+ * keeps it from founding a second cluster, whose id the world would report (rule C1).
+ */
+export const emptyFounderFirst: FaultKind = {
+  name: 'empty founder first',
+  replicasAtLeast: 3,
+  losesDisk: true,
+  isAlone: true,
+  inOneSeedOf: 4,
+  // No seed that a test names draws this fault from this stream.
+  stream: 'power-cut-28631',
+  async strike(scene) {
+    const { world, random } = scene;
+    if (!(await scene.waitFor(() => isWhole(scene), RETURN_PATIENCE_MS))) return false;
+    const [founder, ...others] = world.replicas;
+    if (founder === undefined || !scene.takeDiskLoss(founder)) return false;
+    scene.note(`the power fails, and ${founder.name} starts first, without its disk`);
+    await Promise.all(world.replicas.map((host) => host.stop()));
+    founder.loseDisk();
+    founder.foundsNext = 'told';
+    const starts = [scene.bringUp(founder)];
+    // A founder listens for 3 s.
+    await world.pause(drawMs(random, 2500, 6000));
+    if (founder.readiness?.waitsFor?.includes('whether a cluster exists') === true)
+      world.features.add('empty founder waits');
+    while (others.length > 0) {
+      starts.push(
+        ...others.splice(random.below(others.length), 1).map((host) => scene.bringUp(host)),
+      );
+      await world.pause(drawMs(random, 0, 1000));
+    }
+    await Promise.all(starts);
+    await scene.waitFor(() => founder.isMember, RETURN_PATIENCE_MS);
     return true;
   },
 };

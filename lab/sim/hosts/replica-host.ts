@@ -18,9 +18,13 @@ import type { FrontendDriver } from '../../../src/server/frontend/driver.js';
 import type { ReplicaDriver } from '../../../src/server/replica/driver.js';
 import {
   type LifecycleComponents,
-  type WantedCluster,
   ReplicaLifecycle,
 } from '../../../src/server/replica/lifecycle/lifecycle.js';
+import {
+  type WantedCluster,
+  wantedCluster,
+} from '../../../src/server/replica/lifecycle/wanted-cluster.js';
+import { SeedList } from '../../../src/platform/discovery/open.js';
 import type { StateDatabase } from '../../../src/platform/ports/database.js';
 import type { DiskSpace } from '../../../src/platform/ports/disk-space.js';
 import type { Scheduler } from '../../../src/platform/ports/scheduler.js';
@@ -46,12 +50,14 @@ export interface ReplicaHostInit {
   readonly name: Name;
   /** Where members are not given: it founds the cluster. */
   readonly founds: boolean;
+  readonly clusterId: string | null;
   /** For the state of this member, or of nobody. */
   readonly openDatabase: (member: MemberId | undefined) => Promise<StateDatabase>;
   readonly tuning: Partial<ReplicaTuning>;
   readonly initialState: Uint8Array | null;
   readonly restored: Restored | undefined;
   readonly snapshotEvery: number | undefined;
+  readonly holdsLogFromBytes: number | undefined;
   readonly keepHistoryMs: number | undefined;
   readonly serves: boolean;
   readonly isBranch: boolean;
@@ -247,7 +253,7 @@ export class ReplicaHost extends Host {
     assert(process.isAlive, 'a dead process starts no replica');
     const { trace, transportOf, keepConnected, sinkOf } = this.surroundings;
     const { name, replica, service, versions } = this;
-    const { tuning, snapshotEvery, keepHistoryMs } = this.#init;
+    const { tuning, snapshotEvery, holdsLogFromBytes, keepHistoryMs } = this.#init;
     const { scheduler } = process;
     const transport = transportOf(name, wrap);
     const lifecycle = await ReplicaLifecycle.start(
@@ -279,6 +285,7 @@ export class ReplicaHost extends Host {
         slicesAllQueries: (this.#init.readers ?? 'declared') !== 'declared',
         tuning: { ...DEFAULT_TUNING, trace, ...tuning },
         ...(snapshotEvery === undefined ? {} : { snapshotEvery }),
+        ...(holdsLogFromBytes === undefined ? {} : { holdsLogFromBytes }),
         ...(keepHistoryMs === undefined ? {} : { keepHistoryMs }),
         initial: () => this.#initial(),
         restored: async () => {
@@ -427,19 +434,27 @@ export class ReplicaHost extends Host {
 
   #cluster(scheduler: Scheduler): WantedCluster {
     const { members, discoveryOf } = this.surroundings;
-    if (members.some(({ name }) => name === this.replica)) {
-      return { listed: members, founds: false, seeds: null, replaces: false, clusterId: null };
+    const { replica: name, foundsNext } = this;
+    const { clusterId } = this.#init;
+    this.foundsNext = null;
+    if (members.some((member) => member.name === name)) {
+      const flags = { name, members, init: false, replace: false, clusterId };
+      return wantedCluster(flags, new SeedList(members.map(({ address }) => address)));
     }
     const discovery = discoveryOf(this.name, scheduler);
+    const isFirst = this.#init.founds && this.#starts === 1;
     const others = {
-      addresses: () => discovery.addresses().filter((address) => address !== this.address),
+      // The first founder starts before any other machine has an address.
+      addresses: () =>
+        isFirst && this.memberId === null
+          ? []
+          : discovery.addresses().filter((address) => address !== this.address),
       refresh: () => discovery.refresh(),
       firstLook: () => discovery.firstLook(),
     };
-    const seeds = this.foundsNext === 'untold' ? null : others;
-    const founds = this.foundsNext !== null || (this.#init.founds && this.#starts === 1);
-    this.foundsNext = null;
-    return { listed: [], founds, seeds, replaces: true, clusterId: null };
+    const seeds = foundsNext === 'untold' ? null : others;
+    const founds = foundsNext !== null || isFirst;
+    return { listed: [], founds, seeds, replaces: true, clusterId };
   }
 
   async #initial(): Promise<{ stateHash: string; database: Uint8Array; restored?: Restored }> {

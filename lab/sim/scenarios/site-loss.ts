@@ -16,7 +16,6 @@ import type { World } from '../world.js';
 
 /** The survivors notice the loss and elect a primary within this time. */
 const NOTICE_MS = 15_000;
-const POLL_MS = 250;
 
 /** The workload's boards have lower numbers. */
 const BOARDS_FROM = 1_000_000;
@@ -62,11 +61,6 @@ export async function loseSite(
   const lost = names.filter((name) => world.zoneOf(name) === zone);
   const survivors = names.filter((name) => !lost.includes(name));
   if (counters === undefined || survivors.length === 0) return [];
-  // A forming cluster retires no member (rule C7).
-  for (let waitedMs = 0; isForming(world); waitedMs += POLL_MS) {
-    if (waitedMs >= NOTICE_MS) return [`the cluster is still forming after ${waitedMs} ms at rest`];
-    await world.pause(POLL_MS);
-  }
 
   let isDestroyed = false;
   let sent = 0;
@@ -115,9 +109,6 @@ export async function loseSite(
   }
   return [];
 }
-
-const isForming = ({ replicas }: World): boolean =>
-  replicas.some(({ driver }) => driver?.report(false)['epoch'] === 1);
 
 /** Sends one update after another through a front end. */
 async function write(

@@ -152,8 +152,6 @@ function describeObstacle(inspection: Inspection, obstacle: Obstacle): string {
       return 'executed; not known to be at every branch';
     case 'earlier-record':
       return 'executed; kept behind an earlier record';
-    case 'forming':
-      return 'executed; kept until the cluster has formed';
   }
 }
 

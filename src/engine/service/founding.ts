@@ -8,17 +8,9 @@ import type { Service } from './service.js';
 export const onSamples = (search: () => readonly string[]): readonly string[] =>
   runAs({ part: 'apply', operation: null, onUncaught() {}, created: null }, search);
 
-/** Returns HearsayError INVALID, which names each fault with its remedy, or null. */
-export function objectionToFounding(service: Service): HearsayError | null {
-  const faults = onSamples(() => service.foundingFaults());
-  if (faults.length === 0) return null;
-  return new HearsayError(
-    'INVALID',
-    `${service.name} cannot found a cluster: ${faults.join('\n')}`,
-  );
-}
-
+/** Throws HearsayError INVALID, which names each fault with its remedy. */
 export function expectFoundable(service: Service): void {
-  const objection = objectionToFounding(service);
-  if (objection !== null) throw objection;
+  const faults = onSamples(() => service.foundingFaults());
+  if (faults.length === 0) return;
+  throw new HearsayError('INVALID', `${service.name} cannot found a cluster: ${faults.join('\n')}`);
 }

@@ -15,7 +15,7 @@ export interface Identity {
   readonly nonce: string;
   /** Names the state that the cluster started from, and perhaps its imported files (rule C1). */
   readonly initialHash: string;
-  /** The cluster that it belongs to; null for a founder in `--members`, whose list gives the id. */
+  /** The cluster that it belongs to; null in stored data whose id follows from `--members` (rule C7). */
   readonly clusterId: string | null;
   /** How often that cluster has recovered from a lost majority. */
   readonly generation: number;

@@ -6,7 +6,7 @@ import type { LogRecord } from '../../log/record.js';
 import type { MissingRange, VectorTimestamp } from '../../timestamp/vector-timestamp.js';
 import type { Fetch, Fetched } from '../../wire/messages.js';
 import { fetchedBatch, fromLog, fromSegment, pulledBatch } from './links/batches.js';
-import { isBehindLog, onCompacted } from './compaction.js';
+import { isBehindLog } from './compaction.js';
 import { goOnFetching } from './fetch.js';
 import { toldEpoch } from './membership/label.js';
 import { mustPull, offer, prefersOffers, resumeAfter } from './links/offers.js';
@@ -111,7 +111,6 @@ export function onFetched(turn: Turn, peer: Peer, message: Fetched): Before {
   peer.epoch = message.epoch;
   hear(turn, peer, message.replicaTimestamp);
   storeArrived(turn, peer, message.records);
-  if (message.compacted !== undefined) onCompacted(turn, message.compacted);
   return before;
 }
 

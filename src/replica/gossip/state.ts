@@ -224,9 +224,8 @@ export interface Label {
 export class CompactionState {
   /** The newest durable snapshot reflects the log below this position. */
   savedLength = 0;
-  /** Records that a member has compacted. They count as held by all members once the state covers `after`. */
-  compacted: { readonly records: VectorTimestamp; readonly after: VectorTimestamp } | null = null;
-  heldByMembers = VectorTimestamp.zero;
+  /** The replicas that load a snapshot, and need every later record. */
+  joiners: readonly Name[] = [];
   /** Members that kept the log above its limit at the last check, and since when. */
   readonly laggards = new Map<Name, number>();
   lookedAtMs = Number.NEGATIVE_INFINITY;
@@ -381,7 +380,7 @@ export function emptyGossipState(
   const ids = new IdTable(snapshot);
   return {
     membership,
-    label: { epoch: membership.configuration.epoch, isStartGranted: membership.isForming },
+    label: { epoch: membership.configuration.epoch, isStartGranted: false },
     log: new UpdateLog(snapshot.log),
     received,
     durable,

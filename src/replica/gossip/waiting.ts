@@ -237,10 +237,7 @@ function remedy({ state }: Turn, missing: readonly MissingRange[]): string {
     }
     if (maker === undefined || maker.link !== null) continue;
     if (peers.some(({ link, timestamp }) => link !== null && timestamp.get(origin) >= to)) continue;
-    const giveUp = state.membership.isForming
-      ? 'open a new session'
-      : `run \`hearsay retire ${maker.name}\``;
-    return `. Only ${maker.name} may hold those updates: bring it back, or ${giveUp} to continue without them`;
+    return `. Only ${maker.name} may hold those updates: bring it back, or run \`hearsay retire ${maker.name}\` to continue without them`;
   }
   return '';
 }

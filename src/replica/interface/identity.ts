@@ -35,8 +35,6 @@ export interface ReplicaTuning {
    * members, no process can have the old disk. This replica may therefore continue alone (rule F).
    */
   readonly recoversPair: boolean;
-  /** How long the primary waits before it ends the forming of its cluster, ms. Null: as rule C7 says. */
-  readonly formingMs: number | null;
   /** Emit `history` effects. */
   readonly keepsHistory: boolean;
   /** Emit `trace` effects. */
@@ -56,8 +54,6 @@ export interface ReplicaIdentity {
   readonly versions: readonly [number, number];
   /** How a replica that is not a member wants to join, or null. */
   readonly joins: 'add' | 'replace' | null;
-  /** The names in `--members`, including this replica; else null. */
-  readonly members: readonly Name[] | null;
   /** Set if this replica is a branch, or joins as one (rule K1). */
   readonly branch?: BranchKind | undefined;
 }

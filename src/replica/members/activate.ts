@@ -25,12 +25,12 @@ export function activateWhenReported(turn: MembersTurn): void {
   const { activation, membership } = state;
   const { previous, configuration } = membership;
   if (previous === null || !mayOrderChange(turn)) return;
-  const missing = previous.members.filter(({ id }) => id === null || !activation.reports.has(id));
+  const missing = previous.members.filter(({ id }) => !activation.reports.has(id));
   const isEnough = previous.members.length - missing.length >= readQuorumIn(previous);
   if (!isEnough && !(activation.isForced && activation.reports.size > 0)) return;
   // A leaving branch reports too, so that its last records get into the cut (rule K7).
   const unheard = branchesIn(previous).filter(
-    ({ id }) => id !== null && configuration.leaving.includes(id) && !activation.reports.has(id),
+    ({ id }) => configuration.leaving.includes(id) && !activation.reports.has(id),
   );
   const awaited = [...missing, ...unheard];
   const roundTripsMs = unheard.map(({ name }) => 3 * (state.peers.get(name)?.roundTripMs ?? 0));

@@ -17,7 +17,6 @@ import {
   haltWhenOutdated,
   leave,
 } from './ending.js';
-import { formWhenReady } from './forming.js';
 import { answerOperators } from './operators.js';
 import { missingOfCut, propose } from './propose.js';
 import { advanceRecovery, recoverPair } from './recover.js';
@@ -37,12 +36,6 @@ export const membersAwaitRecords = ({ membership, forced, self }: MembersState):
 export function raiseLabel(turn: MembersTurn): void {
   const { state } = turn;
   endIfIrreparable(turn);
-  if (state.membership.isForming) {
-    if (state.counted && !state.label.isStartGranted)
-      state.label = { ...state.label, isStartGranted: true };
-    // A peer that is in epoch 2 already may need this grant before it can tell of that epoch.
-    return grantStarts(turn);
-  }
   updateFence(turn);
   updateLabel(state);
   updateCounted(turn);
@@ -52,9 +45,7 @@ export function raiseLabel(turn: MembersTurn): void {
 
 /** Continues the change in progress, or starts the next change. */
 export function advanceMembers(turn: MembersTurn): void {
-  const { state } = turn;
   advanceCredentials(turn);
-  if (state.membership.isForming) return formWhenReady(turn);
   report(turn);
   activateWhenReported(turn);
   propose(turn);
@@ -66,7 +57,6 @@ export function advanceMembers(turn: MembersTurn): void {
 /** Runs background checks with each heartbeat. */
 export function tendMembership(turn: MembersTurn): void {
   const { state } = turn;
-  if (state.membership.isForming) return;
   state.proposals.isDue = true;
   haltWhenOutdated(turn);
   // A branch that has restarted while it stood in has executed the settlement before.

@@ -15,7 +15,6 @@ import { isQuorum } from '../order/quorum.js';
 import { RECENT_MS } from '../order/timing.js';
 import { writeLog } from '../order/write-log.js';
 import { startOver } from './ending.js';
-import { rejoin } from './forming.js';
 import type { MemberPeer, MembersState, MembersTurn } from './state.js';
 
 /** The least interval between two writes of the peers' reported promises, ms. */
@@ -23,12 +22,6 @@ const NOTE_EVERY_MS = 1000;
 
 const isSameBoot = (one: Boot, other: Boot): boolean =>
   one.number === other.number && one.nonce === other.nonce;
-
-/** Starts are not fenced in epoch 1 of a cluster from `--members` (rule C7). */
-export const areBothForming = (
-  { membership }: MembersState,
-  peer: { readonly epoch: number },
-): boolean => membership.isForming && peer.epoch <= membership.configuration.epoch;
 
 /** Why this start of a peer's process cannot be granted here, or null. */
 export function objectionTo(
@@ -38,7 +31,6 @@ export function objectionTo(
 ): Omit<ClaimRefused, 'kind'> | null {
   const { state, nowMs } = turn;
   const { memberId, origin: written, boot, promises, replicaTimestamp } = counterpart;
-  if (areBothForming(state, counterpart)) return null;
   const isSame = known?.memberId === memberId;
   const note = state.forced.log.noteOf(memberId);
   if (note !== undefined && !isSameBoot(boot, note.boot) && boot.number <= note.boot.number) {
@@ -102,7 +94,7 @@ const mayBeDropped = (state: MembersState, origin: Origin): boolean =>
 const knowsClosed = ({ membership }: MembersState, { epoch }: ReplicaCounterpart): boolean =>
   membership.isActivated && epoch <= membership.configuration.epoch;
 
-/** Stores a peer's start. The grant follows once the note is durable. Epoch 1 only remembers the identity. */
+/** Stores a peer's start. The grant follows once the note is durable. */
 export function noteStart(turn: MembersTurn, peer: MemberPeer): void {
   const { state } = turn;
   if (peer.memberId === null || peer.boot === null) return;
@@ -111,7 +103,7 @@ export function noteStart(turn: MembersTurn, peer: MemberPeer): void {
   if (note === undefined || !isSameBoot(note.boot, boot)) {
     writeLog(turn, { note: { member, boot, promises } });
   }
-  if (!areBothForming(state, peer)) state.fences.owedGrants.add(peer.name);
+  state.fences.owedGrants.add(peer.name);
 }
 
 /** Grants the starts whose notes are durable. */
@@ -185,7 +177,6 @@ export function onClaimRefused(turn: MembersTurn, message: ClaimRefused): void {
   const { state } = turn;
   const { self, fences } = state;
   const { reason, detail } = message;
-  if (state.membership.isForming && reason !== 'duplicate') return rejoin(turn);
   // A branch cannot tell whether it is the original or the copy, and its clients need it in either case (rule L4).
   if (self.branch !== undefined && reason === 'duplicate') return;
   // A disk that has forgotten something ends the identity, also one that has been claimed.

@@ -8,13 +8,11 @@ import {
   type MembershipChange,
   replicasIn,
 } from '../../log/membership.js';
-import { noteStart } from './fence.js';
 import { resumeRequest } from '../gossip/resume.js';
 import { assignRoles } from '../gossip/branches/roles.js';
 import { allWaiting } from '../gossip/waiting.js';
 import { readyAll } from '../order/pending.js';
 import { endWhereVoid } from './ending.js';
-import { onFormed } from './forming.js';
 import { MemberPeer, type MembersState, type MembersTurn } from './state.js';
 import { tellRetired } from './tell.js';
 
@@ -22,7 +20,6 @@ import { tellRetired } from './tell.js';
 export function followLog(turn: MembersTurn): void {
   const { state } = turn;
   if (state.membership === state.followed) return;
-  const hasFormed = state.followed?.isForming === true && !state.membership.isForming;
   const hadAbsences = state.followed?.absent !== undefined;
   state.followed = state.membership;
   for (const change of state.forced.changes.splice(0)) onChange(turn, change);
@@ -31,10 +28,6 @@ export function followLog(turn: MembersTurn): void {
     // Requests that waited for an absent member's records depend on a cut once the absence ends (rule D10).
     for (const waiting of allWaiting(turn)) resumeRequest(turn, waiting);
     readyAll(turn);
-  }
-  if (hasFormed) {
-    for (const peer of state.peerByLink.values()) noteStart(turn, peer);
-    onFormed(turn);
   }
 }
 

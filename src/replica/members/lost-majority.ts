@@ -20,7 +20,6 @@ export function lostMajority({ membership, peers, self }: MembersState): string 
   const survivors = configuration.members
     .map(({ name }) => name)
     .filter((name) => !lost.includes(name));
-  if (membership.isForming) return null;
   if (survivors.length === 0 || survivors.length >= majorityIn(configuration)) return null;
   const names = lost.toSorted(compareNames).join(', ');
   return `a majority, which is gone with the old disks of ${names}; to give up the updates that only those disks held, run: ${recoveryCommand(survivors, lost)}`;

@@ -19,7 +19,7 @@ const bornAt = (log: ForcedLog, seq: number): Ballot | undefined =>
 
 export function witnessOf({ forced: { durable }, membership }: MembersState): Witness | undefined {
   const starts = membership.configuration.members.flatMap(({ id }) => {
-    const note = id === null ? undefined : durable.noteOf(id);
+    const note = durable.noteOf(id);
     return note === undefined ? [] : [{ member: note.member, boot: note.boot }];
   });
   const born = bornAt(durable, durable.commit);
@@ -60,7 +60,7 @@ export function ownOlderCopy(
   reports: readonly VectorTimestamp[],
 ): OlderCopy | null {
   const { self, membership, log } = own.state;
-  if (hello.branch !== undefined || membership.isForming) return null;
+  if (hello.branch !== undefined) return null;
   if (hello.cluster.generation !== membership.generation) return null;
   const counts = (hello.lastRecords ?? []).map(({ origin, seq }) => [origin, seq] as const);
   // If a member lacks records, its peers fence it off, or it repairs its log (rule B12).

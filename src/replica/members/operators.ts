@@ -11,7 +11,6 @@ import type { ChangeMembers } from '../../wire/messages/membership.js';
 import { isBranch } from '../gossip/branches/roles.js';
 import type { LinkId } from '../interface/events.js';
 import { describeRanges, send, wakeBy } from '../gossip/turn.js';
-import { describeForming } from './forming.js';
 import { lostMajority } from './lost-majority.js';
 import { branchWaitsFor, isResubmitting, missingOfCut, silentIn, without } from './propose.js';
 import type { MembersTurn, Operator } from './state.js';
@@ -28,7 +27,6 @@ export function onChangeMembers(turn: MembersTurn, link: LinkId, message: Change
   const { requestId, name, force } = message;
   const decline = (code: ErrorCode, words: string): void =>
     send(turn, link, { kind: 'declined', requestId, code, message: words });
-  if (membership.isForming) return decline('UNAVAILABLE', describeForming(state));
   if (forced.role !== 'primary') {
     return decline(
       'UNAVAILABLE',
@@ -144,7 +142,7 @@ export function waitsFor({ state }: Pick<MembersTurn, 'state'>): string | null {
   if (!label.isStartGranted) return 'a majority of the members to grant its start';
   const { previous, configuration } = membership;
   if (previous === null) return null;
-  const missing = previous.members.filter(({ id }) => id !== null && !activation.reports.has(id));
+  const missing = previous.members.filter(({ id }) => !activation.reports.has(id));
   if (state.forced.role !== 'primary') return `${epochName(configuration.epoch)} to be in force`;
   const names = missing.map(({ name }) => name).filter((name) => name !== self.name);
   names.sort(compareNames);

@@ -35,7 +35,6 @@ import { stepBack } from '../order/follow.js';
 import { askForState } from '../order/state-transfer.js';
 import { commitTo, writeLog } from '../order/write-log.js';
 import { isCompleted, release, setRecovery } from './release.js';
-import { describeForming } from './forming.js';
 import type { MemberPeer, MembersState, MembersTurn, Recovery } from './state.js';
 
 /** After this long a recovery that cannot be completed is given up, ms. */
@@ -114,7 +113,6 @@ function objectionTo(
   { survivors, lost, plan }: Recover,
 ): [ErrorCode, string] | null {
   const { membership, self, forced, recoveries } = state;
-  if (membership.isForming) return ['INVALID', describeForming(state)];
   const { configuration } = membership;
   const members = configuration.members.map(({ name }) => name);
   const named = [...survivors, ...lost];
@@ -322,7 +320,7 @@ function othersOf({ membership, self }: MembersState): MemberId[] {
   const ids = new Set<MemberId>();
   for (const each of [configuration, previous, proposed]) {
     for (const { id } of each === null ? [] : replicasIn(each)) {
-      if (id !== null && id !== self.memberId) ids.add(id);
+      if (id !== self.memberId) ids.add(id);
     }
   }
   return [...ids];

@@ -122,16 +122,6 @@ export class Recoveries {
   pairBrokenAtMs: number | null = null;
 }
 
-/** The founding from `--members` (`forming.ts`). */
-export class Forming {
-  /** The peers that were forming when they connected. */
-  readonly peers = new Map<LinkId, { isInSync: boolean }>();
-  /** When this start began to form the cluster. */
-  startedAtMs: number | null = null;
-  /** Identities that epoch 2 does not name, and that may have created records. */
-  readonly latecomers = new Set<MemberId>();
-}
-
 /** Whether this identity is over (`ending.ts`). */
 export class Ending {
   /** This identity was removed, and may go. */
@@ -182,7 +172,6 @@ export interface MembersState extends OrderState {
   readonly proposals: Proposals;
   readonly fences: Fences;
   readonly recoveries: Recoveries;
-  readonly forming: Forming;
   readonly ending: Ending;
   readonly telling: Telling;
 }
@@ -204,7 +193,6 @@ export const emptyMembersState = (): Omit<MembersState, keyof OrderState> => ({
   proposals: new Proposals(),
   fences: new Fences(),
   recoveries: new Recoveries(),
-  forming: new Forming(),
   ending: new Ending(),
   telling: new Telling(),
 });

@@ -14,7 +14,7 @@ import type { MembersState, MembersTurn } from './state.js';
 
 export function tellConfiguration({ state, effects }: MembersTurn, link: LinkId): void {
   const { membership } = state;
-  if (membership.isForming || state.label.epoch !== membership.configuration.epoch) return;
+  if (state.label.epoch !== membership.configuration.epoch) return;
   const { configuration, isActivated, cut } = membership;
   const { standsIn } = state.ending;
   effects.push({
@@ -43,7 +43,7 @@ export function tellWhenChanged(turn: MembersTurn): void {
   const { state } = turn;
   const { membership, telling } = state;
   const label = state.label.epoch;
-  if (membership.isForming || label !== membership.configuration.epoch) return;
+  if (label !== membership.configuration.epoch) return;
   const { isActivated } = membership;
   const { told, frontendChanges: changes } = telling;
   if (told?.label === label && told.isActivated === isActivated && told.changes === changes) return;

@@ -5,7 +5,7 @@ import { LIMITS } from '../../base/limits.js';
 import { asManyAsFit, FORCED_ORIGIN, type ForcedEntry, orderedIn } from '../../log/forced-log.js';
 import { type Ballot, isLater, isSameBallot, laterBallot } from '../../timestamp/ballot.js';
 import type { MissingRange } from '../../timestamp/vector-timestamp.js';
-import { holdersOf, keepsAll } from '../gossip/compaction.js';
+import { holdersOf } from '../gossip/compaction.js';
 import { holdsPast } from './backup.js';
 import { stepBack } from './follow.js';
 import type { OrderState, OrderTurn } from './state.js';
@@ -82,7 +82,6 @@ export function compactEntries({ state }: OrderTurn): void {
 
 /** Returns the last entry that all peers or the backlog hold durably, and that the local state reflects. */
 export function releasedEntries(state: OrderState): number {
-  if (keepsAll(state)) return state.forced.log.base;
   let upTo = state.forced.executed;
   for (const { timestamp } of holdersOf(state)) upTo = Math.min(upTo, orderedIn(timestamp));
   const inBacklog = Math.min(state.backlog.upTo.get(FORCED_ORIGIN), state.forced.executed);

@@ -56,8 +56,8 @@ export interface FrontendComponents {
   readonly random: Random;
   readonly transport: Transport;
   readonly keepConnected: KeepConnected;
-  /** Finds replicas. Absent with `--members`. */
-  readonly discovery?: Discovery;
+  /** Finds replicas. */
+  readonly discovery: Discovery;
   readonly service: Service;
   /** The world outside the cluster, for the service's lookups. */
   readonly outside: Outside;
@@ -80,7 +80,7 @@ export interface FrontendComponents {
 
 export interface FrontendInit extends Partial<FrontendFlags> {
   readonly name: Name;
-  /** The founders in `--members`, or empty. */
+  /** The addresses in `--members`, or empty. */
   readonly members: readonly MemberAddress[];
   /** The replica that shares this process. */
   readonly ownReplica?: Address;

@@ -90,12 +90,12 @@ export async function openAdapters(
   return { name, service, sinks, discovery, components, ...network };
 }
 
-/** Returns null with `--members`, or without any address to look at. */
+/** Returns null without any address to look at. */
 function discoveryOf(
-  { members, join: seeds, discover }: ReplicaOptions | FrontendOptions,
+  { members, join, discover }: ReplicaOptions | FrontendOptions,
   components: DiscoveryComponents,
 ): Discovery | null {
-  if (members.length > 0) return null;
+  const seeds = [...join, ...members.map(({ address }) => address)];
   if (discover !== null) return openDiscovery(discover, 'replica', components);
   return seeds.length > 0 ? new SeedList(seeds) : null;
 }

@@ -10,7 +10,6 @@ import { type FatalError, HearsayError } from '../../base/errors.js';
 import type { Name } from '../../base/ids.js';
 import { LIMITS } from '../../base/limits.js';
 import { CLUSTER_VERSIONS } from '../../compat/release.js';
-import type { Discovery } from '../../platform/ports/discovery.js';
 import type { ReplicaStorage } from '../../platform/ports/replica-storage.js';
 import { DEFAULT_TUNING, type ReplicaTuning } from '../../replica/state.js';
 import type { Service } from '../../engine/service/define.js';
@@ -38,11 +37,8 @@ import {
   prepareInitialState,
   readImport,
 } from './initial-state.js';
-import type {
-  LifecycleComponents,
-  RestoredBackup,
-  WantedCluster,
-} from '../replica/lifecycle/components.js';
+import type { LifecycleComponents, RestoredBackup } from '../replica/lifecycle/components.js';
+import { wantedCluster } from '../replica/lifecycle/wanted-cluster.js';
 import { ReplicaLifecycle } from '../replica/lifecycle/lifecycle.js';
 import { quotaFrom } from '../replica/state/quota.js';
 import { Resources } from './replica-resources.js';
@@ -97,7 +93,7 @@ export async function runReplica(options: ReplicaOptions, init: RunInit): Promis
     lifecycle = await ReplicaLifecycle.start(init.adapt?.(usual) ?? usual, {
       ...settings,
       name,
-      cluster: clusterWanted(options, discovery),
+      cluster: wantedCluster({ ...options, name, members: membersOf(options.members) }, discovery),
       versions: CLUSTER_VERSIONS,
       listen,
       pid: process.pid,
@@ -262,11 +258,6 @@ async function restoredBackupIn(data: string | null): Promise<RestoredBackup | n
   if (data === null || state?.restored === undefined) return null;
   const { stateHash, restored } = state;
   return { stateHash, takenAt: restored.takenAt, file: initialStateFile(data) };
-}
-
-function clusterWanted(options: ReplicaOptions, seeds: Discovery | null): WantedCluster {
-  const { members, init, replace, clusterId } = options;
-  return { listed: membersOf(members), founds: init, seeds, replaces: replace, clusterId };
 }
 
 /** A line at the beginning of an import, and at each quarter of it. */

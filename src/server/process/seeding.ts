@@ -119,7 +119,7 @@ async function closing<Result>(database: StateDatabase, use: Use<Result>): Promi
   }
 }
 
-/** Listed members create their data separately, and must agree on the plain tables too (rule N17). */
+/** Covers the plain tables too, so that a start with another import is rejected (rule N17). */
 export function initialHashOf(service: Service, database: StateDatabase): string {
   const [hash, plain] = [service.stateHash(database), plainTablesIn(database)];
   return plain.length === 0 ? hash : digestOf([hash, ...plain].join());

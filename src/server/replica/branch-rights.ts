@@ -78,10 +78,8 @@ export function ownPartOf(branch: Name, message: Message): Message | null {
       const { entries: _, ...rest } = message;
       return { ...rest, epoch: 0, records: message.records.filter(isOwn) };
     }
-    case 'fetched': {
-      const { compacted: _, ...rest } = message;
-      return { ...rest, epoch: 0, records: message.records.filter(isOwn), entries: [] };
-    }
+    case 'fetched':
+      return { ...message, epoch: 0, records: message.records.filter(isOwn), entries: [] };
     case 'frozen': {
       const own = [...message.replicaTimestamp].filter(([origin]) => isOwn({ origin }));
       return { ...message, replicaTimestamp: VectorTimestamp.of(own) };

@@ -28,6 +28,7 @@ import type {
   ReplicaTuning,
   SnapshotState,
 } from '../../replica/state.js';
+import type { Recovered } from '../../replica/step.js';
 import type { AddressSource } from '../../platform/runtime/address-book.js';
 import type { CoreLoop } from '../../platform/runtime/core-loop.js';
 import type { Links } from '../../platform/runtime/links.js';
@@ -82,6 +83,8 @@ export interface ReplicaComponents {
   readonly upgrade?: {
     readonly stage: UpgradeStage;
     readonly refusalOf: (hello: Hello) => HearsayError | null;
+    /** Whether this member takes part. */
+    readonly awaits: (name: Name) => boolean;
   };
   /** Absent if metrics are off. */
   readonly meter?: ReplicaMeter;
@@ -93,7 +96,7 @@ export interface ReplicaCluster {
   readonly generation: number;
   /** Replicas to ask for the addresses of unreachable members. */
   readonly seeds: AddressSource;
-  /** The founders in `--members`, or empty. */
+  /** The addresses in `--members`, or empty. */
   readonly listed: readonly MemberAddress[];
 }
 
@@ -132,6 +135,8 @@ export interface ReplicaSettings extends Partial<ReplicaFlags> {
   readonly tuning: ReplicaTuning;
   /** Updates executed between two snapshots. @default 50,000 */
   readonly snapshotEvery?: number;
+  /** The size of a state from which its donor keeps the log for a joiner (rule A13). @default 1 MiB */
+  readonly holdsLogFromBytes?: number;
   /** Lets a simulation move even the first run of a query to a reader (rule A49). @default false */
   readonly slicesAllQueries?: boolean;
   readonly onHttp?: (path: string) => Promise<HttpAnswer | null>;
@@ -143,6 +148,8 @@ export interface ReplicaInit extends ReplicaSettings {
   /** This start of its process, by which peers detect a copy of its disk. */
   readonly boot: Boot;
   readonly cluster: ReplicaCluster;
+  /** Set for stored data that may know their first members by name alone. Adds the identities (rule C7). */
+  readonly withFounders?: ((stored: Recovered) => Promise<SnapshotState>) | undefined;
   readonly initialHash: string;
   /** The journal has updates of an earlier identity, to resubmit once this identity is a member. */
   readonly resubmits?: boolean;
@@ -194,15 +201,14 @@ export interface FilesPart extends DriverPart {
 }
 
 export function identityOf(init: ReplicaInit, { membership }: SnapshotState): ReplicaIdentity {
-  const { name, memberId, origin, boot, versions, cluster, advertise, listen } = init;
+  const { name, memberId, origin, boot, versions, advertise, listen } = init;
   const self = { name, memberId, origin, boot, versions, address: advertise ?? listen };
-  const listed = cluster.listed.length === 0 ? null : cluster.listed.map((member) => member.name);
   // `joins` is ignored once the log makes this replica a member.
   const members = membership === null ? [] : replicasIn(membership.configuration);
   const isReplacing = members.some((member) => member.name === name && member.id !== memberId);
   const kind = init.hasStandIn === true ? 'successor' : 'plain';
   const branch = init.branch === true ? kind : undefined;
-  return { ...self, members: listed, joins: isReplacing ? 'replace' : 'add', branch };
+  return { ...self, joins: isReplacing ? 'replace' : 'add', branch };
 }
 
 /** Throws FatalError if `--branch` contradicts the data. A replica keeps its role for as long as it keeps its data. */
@@ -216,6 +222,3 @@ export function expectRole(state: ReplicaState): void {
   const remedy = `start it without --branch, or first run "hearsay retire ${name}" and let it leave`;
   throw new FatalError(`${name} is a voting member of its cluster: ${remedy}`);
 }
-
-/** Whether there is no peer from which a damaged journal could be repaired. */
-export const isAlone = ({ listed }: ReplicaCluster): boolean => listed.length === 1;

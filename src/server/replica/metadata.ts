@@ -43,6 +43,8 @@ const SCHEMAS = {
     teller: z.string(),
     addresses: listOf(z.string()),
   }),
+  /** The members of epoch 1, if the snapshot knows them by name alone (rule C7). */
+  founders: listOf(z.custom<MemberId>((raw) => typeof raw === 'string')),
   /** This identity is over, so no later start may meet a peer (rule L1). */
   misfit: z.object({
     reason: z.enum(REJOIN_REASONS),

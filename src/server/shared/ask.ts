@@ -9,6 +9,7 @@ import type { Service } from '../../engine/service/define.js';
 import { errorCodeOf, isTlsProblem } from '../../platform/runtime/network-errors.js';
 import { decodeFrame, encodeFrames, PROTOCOL_VERSIONS } from '../../wire/codec.js';
 import type { Message, ReplicaHello } from '../../wire/messages.js';
+import type { NotServing } from '../../wire/messages/membership.js';
 import { agreedVersion, OLDEST_PROTOCOL } from '../../wire/versions.js';
 import { serviceIdentity } from './handshake.js';
 import { Pacer } from './pacing/pacer.js';
@@ -54,7 +55,10 @@ export function anonymous(
 }
 
 /** The peer answered, but rejected the caller. */
-export class PeerRefusal extends HearsayError {}
+export class PeerRefusal extends HearsayError {
+  /** What a peer without a running identity reports of its data. */
+  notServing: NotServing | null = null;
+}
 
 /**
  * Exchanges hellos and leaves the conversation open. Rejects with a Refusal, or with another Error
@@ -83,10 +87,23 @@ export async function askReplica(
       return { conversation, hello: answer };
     }
     if (answer.kind === 'rejected') throw new PeerRefusal(answer.code, answer.message);
+    if (answer.kind === 'not-serving')
+      throw Object.assign(new PeerRefusal('UNAVAILABLE', answer.message), { notServing: answer });
     throw new PeerRefusal('INVALID', 'the peer is not a replica');
   } catch (error) {
     conversation.close('the handshake failed');
     throw error;
+  }
+}
+
+/** Returns the hello at an address, or why there is none. */
+export async function helloAt(asker: Asker, address: string): Promise<ReplicaHello | Error> {
+  try {
+    const { conversation, hello } = await askReplica(asker, address);
+    conversation.close('only the hello was needed');
+    return hello;
+  } catch (error) {
+    return isError(error) ? error : new Error(String(error));
   }
 }
 
@@ -111,16 +128,14 @@ export async function askAll(
   const refusals: PeerRefusal[] = [];
   await new Promise<void>((resolve) => {
     const questions = addresses.map(async (address) => {
-      try {
-        const { conversation, hello } = await askReplica(asker, address);
-        conversation.close('only the hello was needed');
-        hellos.push(hello);
+      const answer = await helloAt(asker, address);
+      if (answer instanceof PeerRefusal) refusals.push(answer);
+      else if (isError(answer)) {
+        if (isTlsProblem(errorCodeOf(answer.cause))) tlsFailure = answer.message;
+      } else {
+        hellos.push(answer);
         if (hellos.length === 1 && patienceMs !== undefined)
           asker.scheduler.after(patienceMs, resolve);
-      } catch (error) {
-        if (error instanceof PeerRefusal) refusals.push(error);
-        else if (isError(error) && isTlsProblem(errorCodeOf(error.cause)))
-          tlsFailure = error.message;
       }
     });
     void Promise.all(questions).then(() => resolve());

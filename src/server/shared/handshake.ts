@@ -1,28 +1,9 @@
 /** Checks that both ends of a connection agree on protocol, service and cluster (rule I). */
 
-import { digestOf } from '../../base/digest.js';
 import { HearsayError } from '../../base/errors.js';
 import type { Service } from '../../engine/service/define.js';
 import { UNKNOWN_CLUSTER } from '../../wire/messages/hello.js';
-import type { ClusterIdentity, ReplicaHello } from '../../wire/messages.js';
-import { pack } from '../../wire/msgpack.js';
-
-/** The id of a cluster from `--members`: a digest of its service and its founders' names. */
-export const givenClusterId = (service: string, members: readonly string[]): string =>
-  digestOf(pack([service, [...members].sort()])).slice(0, 16);
-
-/** Whether the sender is in epoch 1 of a cluster from `--members` (rule C7). */
-export function isForming({ cluster, members, joins }: ReplicaHello): boolean {
-  if (cluster.epoch !== 1 || joins !== null) return false;
-  const names = members.map(({ name }) => name);
-  return cluster.clusterId === givenClusterId(cluster.service, names);
-}
-
-/** The identity of a forming cluster. */
-export function clusterOf(service: Service, members: readonly string[]): ClusterIdentity {
-  const clusterId = givenClusterId(service.name, members);
-  return { ...foundedCluster(service, clusterId, 0), epoch: 1 };
-}
+import type { ClusterIdentity } from '../../wire/messages.js';
 
 /** The identity of a cluster. The sender of a hello fills in the epoch. */
 export function foundedCluster(
@@ -80,8 +61,7 @@ export function clusterMismatch(own: ClusterIdentity, other: ClusterIdentity): H
   if (own.clusterId !== other.clusterId) {
     return new HearsayError(
       'INVALID',
-      `the peer belongs to cluster ${other.clusterId}, this process to ${own.clusterId}; correct --join, or give all processes the ` +
-        'same --members',
+      `the peer belongs to cluster ${other.clusterId}, this process to ${own.clusterId}; correct --join or --members`,
     );
   }
   return null;

@@ -27,7 +27,7 @@ export const foundersHash = (stateHash: string, filesHash: string | null): strin
 
 export const stateHashIn = (initialHash: string): string => initialHash.replace(/\+.*/, '');
 
-/** `unknown` if the states differ and no digest shows why. Releases up to 0.4.0 and `--members` record no digest. */
+/** `unknown` if the states differ and no digest shows why. Some older data have no digest. */
 export function compareImport(
   { stateHash, filesHash }: Import,
   { initialHash, clusterId }: Beginning,

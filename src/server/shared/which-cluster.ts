@@ -4,7 +4,6 @@
  *
  * - `surveyClusters`: a joiner asks every address, and joins only if all answers agree.
  * - `ClusterChoice`: a front end repeats that survey until they agree.
- * - `ClusterProbe`: a founder makes sure that no cluster exists yet.
  * - `clusterMissing`, `isMissed`: a founder finds out that an older cluster lists it as a member.
  */
 
@@ -13,19 +12,11 @@ import type { EventSink } from '../../platform/ports/event-sink.js';
 import type { AddressSource } from '../../platform/runtime/address-book.js';
 import { pause } from '../../platform/runtime/retry.js';
 import type { Hello, ReplicaHello } from '../../wire/messages.js';
-import { anonymous, askAll, type Asker, type Network } from './ask.js';
-import { isForming } from './handshake.js';
+import { anonymous, askAll, type Network } from './ask.js';
 
 /** After the first answer, the other replicas get this long. Healthy replicas take milliseconds. */
 const SURVEY_PATIENCE_MS = 1000;
 const SURVEY_PAUSE_MS = 1000;
-
-/**
- * How long a founder listens. Members first dial a lost peer within two seconds (replica/peer-connections.ts), and then at
- * least every `LIMITS.reconnectMaxMs`.
- */
-const LISTEN_MS = 3000;
-const PROBE_PAUSE_MS = 500;
 
 export interface Survey {
   /** The only cluster; null if no replica answered, or if there is a conflict. */
@@ -124,70 +115,6 @@ export class ClusterChoice {
   }
 }
 
-export interface ClusterProbeInit {
-  readonly asker: Asker;
-  readonly seeds: AddressSource | null;
-  /** False if the cluster's id was given: the launcher that drew the id knows that the cluster is new. */
-  readonly listens: boolean;
-  /** The founder has a restored backup. A branch cannot bring the old cluster back, so its call proves nothing. @default false */
-  readonly isRestored?: boolean;
-}
-
-/**
- * Looks for an existing cluster before a replica founds one. It asks the seeds, and also listens: members dial a peer
- * that they miss, so even a founder without seeds finds its old cluster.
- */
-export class ClusterProbe {
-  readonly #init: ClusterProbeInit;
-  readonly #untilMs: number;
-  #tlsFailure: string | null = null;
-  #isStopped = false;
-  /** The latest cluster that dialled and lists this replica as a member. */
-  first: FirstCluster | null = null;
-
-  constructor(init: ClusterProbeInit) {
-    this.#init = init;
-    this.#untilMs = init.asker.scheduler.monotonicMs() + this.listenMs;
-  }
-
-  get listenMs(): number {
-    return this.#init.listens ? LISTEN_MS : 0;
-  }
-
-  get waitsFor(): string {
-    const problem = this.#init.seeds?.problem ?? this.#tlsFailure;
-    return `an answer whether there is a cluster already${problem === null ? '' : ` (${problem})`}`;
-  }
-
-  onCaller(hello: Hello): void {
-    const { asker, listens, isRestored } = this.#init;
-    if (isRestored === true && hello.role === 'replica' && hello.branch !== undefined) return;
-    if (listens) this.first = clusterMissing(asker.name, asker.service.name, hello) ?? this.first;
-  }
-
-  stop(): void {
-    this.#isStopped = true;
-  }
-
-  /** Waits without limit while discovery gives no answer, or while a TLS failure may hide a cluster. */
-  async findsCluster(): Promise<boolean> {
-    const { asker, seeds } = this.#init;
-    await seeds?.firstLook?.();
-    while (!this.#isStopped) {
-      if (this.first !== null) return true;
-      // Read the clock first, so that one whole round follows the deadline.
-      const isLastRound = asker.scheduler.monotonicMs() >= this.#untilMs;
-      const { hellos, refusals, tlsFailure } = await askAll(asker, seeds?.addresses() ?? []);
-      this.#tlsFailure = tlsFailure;
-      // A refusal proves a cluster too. UNAVAILABLE comes from a peer that is still looking itself.
-      if (hellos.length > 0 || refusals.some(({ code }) => code !== 'UNAVAILABLE')) return true;
-      if (isLastRound && this.first === null && tlsFailure === null) return false;
-      await pause(asker.scheduler, PROBE_PAUSE_MS);
-    }
-    return false;
-  }
-}
-
 /** An older cluster that lists this replica as a member. The journal stores it under these field names. */
 export interface FirstCluster {
   readonly clusterId: string;
@@ -203,8 +130,6 @@ export function clusterMissing(name: Name, service: string, hello: Hello): First
   const { members, cluster, address } = hello;
   const names = members.map((member) => member.name);
   if (hello.name === name || !names.includes(name)) return null;
-  // A forming cluster cannot be joined.
-  if (isForming(hello)) return null;
   const others = members.filter((member) => member.name !== name).map((each) => each.address);
   return {
     clusterId: cluster.clusterId,

@@ -209,8 +209,10 @@ export class LocalCluster<R extends Runner = Runner> {
 
   #membershipFlags(name: string): ProcessFlags {
     if (this.#founding === null) return { members: this.#replicas };
+    // The founder starts alone, so it must not wait for answers of the other replicas.
+    const seeds = this.#replicas.filter((each) => each.name === name || !this.#mustFound(name));
     return {
-      join: this.#replicas.map(({ address }) => address),
+      join: seeds.map(({ address }) => address),
       // The id keeps a process from joining another cluster that took one of these ports first.
       clusterId: this.#founding.clusterId,
       init: this.#mustFound(name),

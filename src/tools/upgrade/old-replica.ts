@@ -102,7 +102,11 @@ export class OldReplica {
       ...components,
       ...(this.#init.isAlone && offline),
       openDatabase: (member) => openStateOf(this.#init, member),
-      upgrade: { stage, refusalOf: (hello) => this.#refusalOf(hello, stage) },
+      upgrade: {
+        stage,
+        refusalOf: (hello) => this.#refusalOf(hello, stage),
+        awaits: (name) => !this.#init.isAlone && !this.#without.has(name),
+      },
     };
   }
 

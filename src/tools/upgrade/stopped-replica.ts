@@ -58,7 +58,7 @@ export async function inStoppedReplica<Result>(
       throw new HearsayError('INVALID', `${path} holds no replica: check --data and --name`);
     const { journal, identity } = opened;
     database = await openStateOf(place, memberIdOf(name, identity.nonce));
-    const recovered = await recoverReplica(journal, database, false, undefined, isBranch);
+    const recovered = await recoverReplica(journal, database, undefined, isBranch);
     return await use({ journal, database, recovered });
   } finally {
     database?.close();

@@ -89,6 +89,19 @@ export const MEMBERSHIP_MESSAGES = {
 
   'get-snapshot': message(65, 'joiner > replica', { resume, isStreamed }),
   'snapshot-part': message(66, 'replica > joiner', part),
+  /** Answers a hello in place of `rejected`, from a process that has no running identity. */
+  'not-serving': message(
+    240,
+    'replica > joiner',
+    {
+      message: longText,
+      /** The sender has no data and knows no cluster, so the receiver may found one (rule C1). */
+      hasNoCluster: flag,
+      /** The sender's identity, if its data know the first members by name alone (rule C7). */
+      founderId: nullable(memberId),
+    },
+    { since: 13 },
+  ),
   'get-backup': message(29, RELAYED_REQUEST, { requestId, name, resume, isStreamed }),
   'backup-part': message(19, RELAYED_REPLY, { requestId, ...part }),
 
@@ -179,6 +192,7 @@ export type GetBackup = Messages['get-backup'];
 export type GetSnapshot = Messages['get-snapshot'];
 export type Handover = Messages['handover'];
 export type MembersChanged = Messages['members-changed'];
+export type NotServing = Messages['not-serving'];
 export type Rebuild = Messages['rebuild'];
 export type Recover = Messages['recover'];
 export type RecoverHalt = Messages['recover-halt'];

@@ -7,16 +7,19 @@ import { CLUSTER_VERSIONS } from '../../../src/compat/release.js';
 import { Conversation } from '../../../src/server/shared/ask.js';
 import type { Import } from '../../../src/server/shared/initial-hash.js';
 import { foundedCluster, UNKNOWN_CLUSTER } from '../../../src/server/shared/handshake.js';
-import type {
-  BeginningState,
-  WantedCluster,
-} from '../../../src/server/replica/lifecycle/components.js';
+import type { BeginningState } from '../../../src/server/replica/lifecycle/components.js';
 import { ReplicaLifecycle } from '../../../src/server/replica/lifecycle/lifecycle.js';
+import {
+  type WantedCluster,
+  wantedCluster,
+} from '../../../src/server/replica/lifecycle/wanted-cluster.js';
+import { SeedList } from '../../../src/platform/discovery/open.js';
 import { DEFAULT_TUNING } from '../../../src/replica/state.js';
 import type { Service } from '../../../src/engine/service/define.js';
 import { kv } from '../../../src/services/kv/kv.js';
 import { MemoryStorage } from '../../../src/server/storage/memory-storage.js';
 import { openSqlDatabase, type SqlDatabase } from '../../../src/engine/sqlite/sql-database.js';
+import type { DiskSpace } from '../../../src/platform/ports/disk-space.js';
 import { keepConnected } from '../../../src/platform/transport/dialer.js';
 import { VectorTimestamp } from '../../../src/timestamp/vector-timestamp.js';
 import { PROTOCOL_VERSIONS } from '../../../src/wire/codec.js';
@@ -24,6 +27,13 @@ import type { Message, MessageKind, MessageOf } from '../../../src/wire/messages
 import { MemoryWorld } from '../../platform/transport/memory-world.js';
 
 export const addressOf = (name: string): string => `${name}:7200`;
+
+/** The meaning of `--members` with these names, at the replica `name`. */
+export function listing(name: string, names: readonly string[]): WantedCluster {
+  const members = names.map((each) => ({ name: each as Name, address: addressOf(each) }));
+  const flags = { name, members, init: false, replace: false, clusterId: null };
+  return wantedCluster(flags, new SeedList(names.map(addressOf)));
+}
 
 /** One machine: its place outlives its processes. */
 export class Machine {
@@ -44,6 +54,9 @@ export class Machine {
   service: Service = kv;
   /** Its log may have twice as many records. */
   logLimit = DEFAULT_TUNING.logLimit;
+  keepsBacklog = true;
+  /** The space on its disk; null if the disk never fills. */
+  space: DiskSpace | null = null;
   /** A cluster that it founds begins with this; null: with nothing. */
   initial: BeginningState | null = null;
 
@@ -121,7 +134,9 @@ export class LifecycleWorld {
     const { network, scheduler } = this.#world;
     const random = this.#random.child(`${name}-${this.#requestId++}`);
     const transport = network.transport(name);
-    const addresses = this.#machines.map((each) => addressOf(each.name));
+    // A founder would wait for a machine that has never run.
+    const known = this.#machines.filter((each) => cluster.founds !== true || each.opened !== null);
+    const addresses = known.map((each) => addressOf(each.name));
     const seeds = {
       addresses: () => addresses.filter((address) => address !== addressOf(name)),
       refresh: () => {},
@@ -139,6 +154,7 @@ export class LifecycleWorld {
             if (level === 'warn' || level === 'error') warnings.push(message);
           },
         },
+        measureDisk: () => machine.space,
         loopDelayMs: () => 0,
       },
       {
@@ -151,7 +167,12 @@ export class LifecycleWorld {
         listen: addressOf(name),
         advertise: null,
         pid: 1,
-        tuning: { ...DEFAULT_TUNING, logLimit: machine.logLimit, trace: true },
+        tuning: {
+          ...DEFAULT_TUNING,
+          logLimit: machine.logLimit,
+          keepsBacklog: machine.keepsBacklog,
+          trace: true,
+        },
         initial: async () => {
           if (machine.initial !== null) return machine.initial;
           const database = await openSqlDatabase();

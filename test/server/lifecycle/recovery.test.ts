@@ -35,7 +35,7 @@ describe('a replica whose disk cannot be read', () => {
   for (const part of ['groups', 'snapshots'] as const) {
     it(`does not start, and says why (${part})`, async () => {
       const database = await openSqlDatabase();
-      const error = await recoverReplica(unreadable(part), database, false).then(
+      const error = await recoverReplica(unreadable(part), database).then(
         () => null,
         (reason: unknown) => reason,
       );
@@ -94,7 +94,7 @@ async function saveSnapshot(
 async function recover(disk: MemoryDisk) {
   const database = await openSqlDatabase();
   try {
-    return await recoverReplica(new MemoryJournal(disk), database, false);
+    return await recoverReplica(new MemoryJournal(disk), database);
   } finally {
     database.close();
   }
@@ -158,7 +158,10 @@ describe('a replica that comes back from its disk', () => {
     const state = {
       ...EMPTY_SNAPSHOT,
       valueTimestamp: VectorTimestamp.of([[ORIGIN, 2]]),
-      membership: founded([{ name: nameOf(ORIGIN), id: memberOf(ORIGIN), address: 'a:1' }], 3),
+      membership: founded(
+        [{ name: nameOf(ORIGIN), id: memberOf(ORIGIN) ?? expect.fail(), address: 'a:1' }],
+        3,
+      ),
     };
     const kept = {
       ...{
@@ -171,7 +174,7 @@ describe('a replica that comes back from its disk', () => {
       replace: () => expect.fail('the last copy of an update was overwritten'),
     };
     const database = Object.assign(await openSqlDatabase(), { kept });
-    const error = await recoverReplica(new MemoryJournal(disk), database, false).catch(String);
+    const error = await recoverReplica(new MemoryJournal(disk), database).catch(String);
     database.close();
     expect(error).to.contain('no other member to repair it from');
   });
@@ -186,7 +189,7 @@ describe('a replica that comes back from its disk', () => {
   it('lacks no record of an origin that only its older snapshot still names', async () => {
     const disk = await diskOf(groupOf([]), groupOf([]));
     await saveSnapshot(disk, 1, VectorTimestamp.of([[ORIGIN, 1]]));
-    const member = { name: nameOf(ORIGIN), id: memberOf(ORIGIN), address: '' };
+    const member = { name: nameOf(ORIGIN), id: memberOf(ORIGIN) ?? expect.fail(), address: '' };
     const membership = { ...founded([member], 6), dropped: [{ origin: ORIGIN, final: 1 }] };
     await saveSnapshot(disk, 2, VectorTimestamp.zero, { membership });
     const damage = { firstGroup: 3, reason: 'a file', movedTo: 'nowhere', readable: [] };

@@ -5,7 +5,7 @@ import type { Name } from '../../../src/base/ids.js';
 import { pastOf } from '../../../src/server/replica/disk/restored-past.js';
 import { decodeSnapshot } from '../../../src/server/replica/disk/snapshot.js';
 import { openSqlDatabase } from '../../../src/engine/sqlite/sql-database.js';
-import { LifecycleWorld, type Machine, addressOf } from './lifecycle-world.js';
+import { LifecycleWorld, listing, type Machine } from './lifecycle-world.js';
 
 const LOG_LIMIT = 5;
 
@@ -34,20 +34,10 @@ describe('a cluster that begins with a backup', () => {
     return bytes;
   }
 
-  it('goes on where members that were given once for all keep too much', async () => {
-    const fixed = [world.machine('rm-1'), world.machine('rm-2')] as const;
-    const members = fixed.map(({ name }) => ({ name: name as Name, address: addressOf(name) }));
-    for (const machine of fixed) {
-      machine.logLimit = LOG_LIMIT;
-      await world.start(machine, { listed: members, seeds: null });
-    }
-    const [full] = fixed;
+  it('remembers the executed updates of the cluster that the backup comes from', async () => {
+    const fixed = await world.cluster(['rm-1', 'rm-2']);
+    const [full = expect.fail()] = fixed;
     for (let n = 1; n <= 2 * LOG_LIMIT; n++) await world.add(full, 'visits', `visitor-${n}`);
-    const refusal: unknown = await world
-      .add(full, 'visits', 'visitor-late')
-      .catch((error: unknown) => error);
-    expect(refusal).to.have.property('message').that.contains('accepts no more');
-    expect(refusal).to.have.property('message').that.contains('has formed from --members');
 
     const { state, database } = decodeSnapshot(await backupOf(full));
     for (const machine of fixed) await world.kill(machine);
@@ -55,7 +45,7 @@ describe('a cluster that begins with a backup', () => {
     founder.logLimit = LOG_LIMIT;
     const restored = { clusterId: 'old', past: pastOf(state) };
     founder.initial = { stateHash: 'restored', database, restored };
-    await world.start(founder, { founds: true });
+    await world.start(founder, listing('rm-3', ['rm-3']));
     expect(founder.storage.present?.identity.clusterId).to.match(/^old\.[a-z0-9]+-[a-z0-9]+$/);
     await world.start(joiner);
     await world.until('the other one is a member', () => joiner.isMember);
@@ -66,18 +56,5 @@ describe('a cluster that begins with a backup', () => {
       await world.add(founder, 'visits', `new-visitor-${n}`);
     }
     expect(founder.count('visits')).to.equal(25);
-  });
-
-  it('is none whose members are given once for all', async () => {
-    const machine = world.machine('rm-1');
-    const past = new Uint8Array(0);
-    machine.initial = { ...{ stateHash: 'x', database: past }, restored: { clusterId: 'x', past } };
-    const members = [{ name: 'rm-1' as Name, address: addressOf('rm-1') }];
-    const refusal: unknown = await world
-      .start(machine, { listed: members, seeds: null })
-      .catch((error: unknown) => error);
-    expect(refusal)
-      .to.have.property('message')
-      .that.contains('start the first replica with --init');
   });
 });

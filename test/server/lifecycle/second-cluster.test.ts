@@ -2,12 +2,11 @@
 
 import { expect } from 'chai';
 import { FatalError } from '../../../src/base/errors.js';
-import type { Name } from '../../../src/base/ids.js';
 import { EMPTY_SNAPSHOT } from '../../../src/replica/state.js';
 import { pastOf } from '../../../src/server/replica/disk/restored-past.js';
 import { kv } from '../../../src/services/kv/kv.js';
 import { openSqlDatabase } from '../../../src/engine/sqlite/sql-database.js';
-import { addressOf, LifecycleWorld, type Machine } from './lifecycle-world.js';
+import { LifecycleWorld, type Machine } from './lifecycle-world.js';
 
 /** As the README has it: the founder is told no address. */
 const INIT = { founds: true, seeds: null };
@@ -210,28 +209,6 @@ describe('a founder that was retired from an earlier cluster', function () {
     await world.passMs(10_000);
     expect(founder.halted).to.equal(null);
     expect(founder.storage.present?.identity.clusterId).to.equal(id);
-    expect(founder.count('new')).to.equal(1);
-    await world.close();
-  });
-});
-
-describe('a founder whose name a cluster with given members has', function () {
-  this.timeout(60_000);
-
-  it('founds its own beside it, for nobody can join that one', async () => {
-    (await openSqlDatabase()).close();
-    const world = new LifecycleWorld();
-    const given = world.machine('rm-1');
-    const founder = world.machine('rm-2');
-    const members = [given, founder].map(({ name }) => ({
-      name: name as Name,
-      address: addressOf(name),
-    }));
-    await world.start(given, { listed: members, seeds: null });
-    await world.start(founder, INIT);
-    await world.add(founder, 'new', 'session-1');
-    await world.passMs(10_000);
-    expect(founder.halted).to.equal(null);
     expect(founder.count('new')).to.equal(1);
     await world.close();
   });

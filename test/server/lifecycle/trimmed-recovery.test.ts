@@ -16,7 +16,7 @@ import type { StateDatabase } from '../../../src/platform/ports/database.js';
 import type { ReplicaEffect } from '../../../src/replica/interface/effects.js';
 import type { ReplicaEvent } from '../../../src/replica/interface/events.js';
 import { reflectedBy, reflectedBytes, snapshotOf } from '../../../src/replica/snapshots.js';
-import { DEFAULT_TUNING, EMPTY_SNAPSHOT, type ReplicaState } from '../../../src/replica/state.js';
+import { DEFAULT_TUNING, type ReplicaState } from '../../../src/replica/state.js';
 import { startReplica, step } from '../../../src/replica/step.js';
 import {
   MemoryDisk,
@@ -24,9 +24,10 @@ import {
   type WriteFate,
 } from '../../../src/platform/journal/memory-journal.js';
 import { bodyDigest } from '../../../src/wire/digest.js';
-import { frontendNamed, identityOf } from '../../../lab/cores/identities.js';
+import { foundation, frontendNamed, identityOf } from '../../../lab/cores/identities.js';
 import { requestOf, WALL_MS } from '../../../lab/cores/requests.js';
 
+const SELF = { name: 'rm-1' as Name, id: 'rm-1.d1' as MemberId, address: '' };
 const SNAPSHOT_EVERY = 80;
 
 const settled = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
@@ -68,7 +69,7 @@ class Replica {
 
   constructor(seed: number) {
     this.random = new SeededRandom(seed);
-    this.disk.snapshots.set(0, encodeSnapshot(EMPTY_SNAPSHOT, new Counter().export()));
+    this.disk.snapshots.set(0, encodeSnapshot(foundation([SELF]), new Counter().export()));
     this.disk.beforeWrite = () => new Promise((resolve) => this.#writes.push(resolve));
   }
 
@@ -78,11 +79,9 @@ class Replica {
     const journal = new MemoryJournal(this.disk);
     this.#service = new Counter();
     this.#writes = [];
-    const recovered = await recoverReplica(journal, this.#service.database, false);
-    const name = 'rm-1' as Name;
-    const memberId = 'rm-1.d1' as MemberId;
+    const recovered = await recoverReplica(journal, this.#service.database);
     const { state, effects } = startReplica(
-      { ...identityOf(name, memberId, this.starts), members: [name] },
+      identityOf(SELF.name, SELF.id, this.starts),
       DEFAULT_TUNING,
       recovered,
       this.#nowMs,

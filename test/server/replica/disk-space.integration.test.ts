@@ -58,7 +58,6 @@ describe('the disk space of replicas', () => {
       const names = small.names('replica');
       for (const name of names) small.part(name).startBy(onSmallDisk(small.dataDir));
       await small.ready(...names);
-      if (replicas > 1) await small.formed();
       const client = await small.client();
       const keys: string[] = [];
       const refused = new Set<string>();

@@ -20,7 +20,10 @@ describe("a replica's port without an identity", () => {
         address: '',
         onRejected() {},
         reason: () => 'it looks for its cluster',
-        onCaller: (hello) => void callers.push(hello),
+        onCaller: (hello) => {
+          callers.push(hello);
+          return { hasNoCluster: true, founderId: null };
+        },
       });
       const answers: Message[] = [];
       const send = (frame: Uint8Array): void => void answers.push(...decodeFrame(frame));

@@ -1,7 +1,6 @@
 /** Snapshots that take time (rules A13, A14). */
 
 import { expect } from 'chai';
-import { MemorySpool } from '../../../src/base/byte-source.js';
 import { LIMITS } from '../../../src/base/limits.js';
 import { openSqlDatabase } from '../../../src/engine/sqlite/sql-database.js';
 import { LifecycleWorld, type Machine } from '../lifecycle/lifecycle-world.js';
@@ -128,7 +127,7 @@ describe('a cluster with a large state', function () {
     expect(longest).to.be.below(4 * LOG_LIMIT);
   });
 
-  it('keeps the archive for a learner that loses its connections while it catches up', async () => {
+  it('keeps the backlog for a learner that loses its connections while it catches up', async () => {
     const joiner = await startDuring(2 * LOG_LIMIT, 20_000);
     await world.until('a fetch', () => joiner.events.includes('fetch sent'));
     world.network.freeze(joiner.name);
@@ -151,17 +150,32 @@ describe('a cluster with a large state', function () {
     expect((await joined(joiner)).storage.retired).to.have.length(0);
   });
 
-  for (const [cause, fault] of Object.entries({
-    'the disk is full': { append: () => expect.fail('the disk is full') },
-    'reduce their rate': { length: LIMITS.archiveBytes + 1 },
-  })) {
-    it(`accepts updates, and lets the joiner start over, if the archive fails with "${cause}"`, async () => {
-      for (const { storage } of members)
-        storage.newSpool = () => Object.assign(new MemorySpool(), fault);
-      const joiner = await joined(await startDuring(2 * LOG_LIMIT + 10));
-      expect(joiner.storage.retired).to.have.length(1);
-      for (const { warnings } of members)
-        expect(warnings.join()).to.contain('cannot keep the log for rm-4').and.contain(cause);
-    });
-  }
+  it('removes the backlog once the joiner has caught up', async () => {
+    const bytes = () => members.map(({ storage }) => storage.disk?.backlog.size);
+    const joiner = await startDuring(3 * LOG_LIMIT);
+    expect(bytes()).not.to.include(0);
+    await joined(joiner);
+    await world.until('the removal', () => bytes().every((each) => each === 0));
+  });
+
+  it('declines no update, and lets the joiner start over, if the members keep no backlog', async () => {
+    for (const member of members) {
+      await world.kill(member);
+      member.keepsBacklog = false;
+      await world.start(member);
+    }
+    await world.passMs(5000);
+    const joiner = await joined(await startDuring(3 * LOG_LIMIT));
+    expect(joiner.storage.retired).to.have.length(1);
+    for (const { warnings } of members)
+      expect(warnings.join()).to.contain('cannot keep the log for rm-4');
+  });
+
+  it('gives the joiner up at a member whose disk is full, before its log declines updates', async () => {
+    const [, , full] = members;
+    full.space = { freeBytes: 0, sizeBytes: 2 ** 30, snapshotBytes: 0 };
+    await world.passMs(5000);
+    await joined(await startDuring(4 * LOG_LIMIT));
+    expect(full.warnings.join()).to.contain('cannot keep the log for rm-4');
+  });
 });

@@ -1,10 +1,9 @@
 import { expect } from 'chai';
 import { z } from 'zod';
-import type { Name } from '../../../src/base/ids.js';
 import { defineService, type Service } from '../../../src/engine/service/define.js';
 import { kv } from '../../../src/services/kv/kv.js';
 import { compareImport, type Import } from '../../../src/server/shared/initial-hash.js';
-import { addressOf, LifecycleWorld, type Machine } from '../lifecycle/lifecycle-world.js';
+import { LifecycleWorld, listing, type Machine } from '../lifecycle/lifecycle-world.js';
 
 describe('an import beside a cluster', () => {
   const VERDICTS = [
@@ -86,19 +85,16 @@ describe('a replica with --import', () => {
 
   /** Forms a cluster of listed members, and returns its flags once rm-3 is dead. */
   async function listedWithoutThird(imported: Import | string, service: Service = kv) {
-    const names = ['rm-1', 'rm-2', 'rm-3'] as Name[];
-    const cluster = {
-      listed: names.map((name) => ({ name, address: addressOf(name) })),
-      seeds: null,
-    };
+    const names = ['rm-1', 'rm-2', 'rm-3'];
     const machines = names.map((name) => Object.assign(world.machine(name), { service }));
-    for (const machine of machines) await world.start(machine, cluster, imported);
+    for (const machine of machines)
+      await world.start(machine, listing(machine.name, names), imported);
     await world.until('the cluster has formed', () =>
       machines.every(({ lifecycle }) => lifecycle?.waitsFor === null),
     );
     await world.passMs(5000);
     for (const machine of machines.slice(2)) await world.kill(machine);
-    return cluster;
+    return listing('rm-3', names);
   }
 
   it('returns to its listed members with an empty disk', async () => {
@@ -106,7 +102,7 @@ describe('a replica with --import', () => {
     const empty = world.machine('rm-3');
     await world.start(empty, cluster, LATER);
     await world.until('rm-3 is ready', () => empty.lifecycle?.waitsFor === null);
-    expect(ignoring(empty.warnings)).to.have.length(1);
+    expect(ignoring(empty.words)).to.have.length(1);
   });
 
   for (const [what, release] of Object.entries({

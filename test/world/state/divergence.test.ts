@@ -6,7 +6,7 @@ import type { Client } from '../../../src/client/api.js';
 import { statusTable } from '../../../src/tools/lines/status-table.js';
 import { defineService, type Service } from '../../../src/engine/service/define.js';
 import type { WorldInit } from '../../../lab/sim/world.js';
-import { FORMING, World } from '../world.js';
+import { World } from '../world.js';
 
 let draws = 0;
 
@@ -91,19 +91,17 @@ describe('replicas with different states', () => {
 
   afterEach(() => world.close());
 
-  for (const [cluster, init] of Object.entries({ formed: {}, forming: FORMING })) {
-    it(`report it unasked and once, until the states are equal again (${cluster} cluster)`, async () => {
-      await startDiverged(init);
-      expect(differingAt('rm-1')).to.deep.equal(['rm-2', 'rm-3']);
-      await world.until(add('later'));
-      expect(await table()).to.contain('DIVERGED: the state of rm-1 differs from rm-2, rm-3');
-      await world.run(5000);
-      expect(reports()).to.have.length(6);
-      await world.until(client.update('clear', {}));
-      await world.run(2000);
-      expect(await table()).not.to.contain('DIVERGED');
-    });
-  }
+  it('report it unasked and once, until the states are equal again', async () => {
+    await startDiverged();
+    expect(differingAt('rm-1')).to.deep.equal(['rm-2', 'rm-3']);
+    await world.until(add('later'));
+    expect(await table()).to.contain('DIVERGED: the state of rm-1 differs from rm-2, rm-3');
+    await world.run(5000);
+    expect(reports()).to.have.length(6);
+    await world.until(client.update('clear', {}));
+    await world.run(2000);
+    expect(await table()).not.to.contain('DIVERGED');
+  });
 
   it('report it again after a restart', async () => {
     await startDiverged();
@@ -199,10 +197,5 @@ describe('replicas with different states', () => {
     await world.run(3000);
     expect(await world.until(outcomeOf('rm-1', 'rm-3'))).to.contain('rm-3 cannot be reached');
     expect(await world.until(outcomeOf('rm-1', 'rm-2'))).to.contain('start or retire rm-3 first');
-  });
-
-  it('refuse a rebuild while the cluster is forming', async () => {
-    await start(FORMING);
-    expect(await world.until(outcomeOf('rm-1', 'rm-2'))).to.contain('--members');
   });
 });

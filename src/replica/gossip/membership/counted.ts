@@ -10,16 +10,13 @@ import { isListed, isMemberIn } from './label.js';
 import type { GossipState } from '../state.js';
 import type { Turn } from '../turn.js';
 
-const isFirstStart = ({ membership, self }: GossipState): boolean =>
-  !membership.isForming && self.boot.number === 1;
-
 /** All that the other members first reported, or null until each has reported. */
 function firstReports(state: GossipState): VectorTimestamp | null {
   if (!isListed(state)) return null;
   let told = VectorTimestamp.zero;
   for (const { name } of state.membership.configuration.members) {
     // A new identity has no earlier acknowledgements to forget.
-    if (name === state.self.name || isFirstStart(state)) continue;
+    if (name === state.self.name || state.self.boot.number === 1) continue;
     const heard = isMemberIn(state, state.membership.configuration, name)
       ? (state.peers.get(name)?.firstHeard ?? null)
       : null;

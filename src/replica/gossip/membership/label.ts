@@ -12,7 +12,7 @@ import type { GossipState } from '../state.js';
 export function toldEpoch({ label, membership, self, forced }: GossipState): number {
   if (!label.isStartGranted || forced.log.halted !== '') return 0;
   // A damaged journal may have lost a later epoch, for which this replica has already reported its log (rule B12).
-  if (!forced.log.mayVote && !membership.isForming) return 0;
+  if (!forced.log.mayVote) return 0;
   const { configuration, previous } = membership;
   const labelled = label.epoch === configuration.epoch ? configuration : previous;
   if (labelled === null || labelled.epoch !== label.epoch) return 0;
@@ -47,7 +47,7 @@ export function memberOf(
   name: Name,
   id: MemberId | null,
 ): Member | undefined {
-  return members.find((member) => member.name === name && (member.id === null || member.id === id));
+  return members.find((member) => member.name === name && member.id === id);
 }
 
 /** Returns the identity that currently has this name. */

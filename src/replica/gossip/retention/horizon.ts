@@ -176,8 +176,7 @@ function leastFloor({ self, peers }: GossipState, replicas: readonly Member[]): 
   for (const { name, id } of replicas) {
     if (name === self.name) continue;
     const peer = peers.get(name);
-    const isKnown = peer !== undefined && (id === null || peer.memberId === id);
-    least = Math.min(least, isKnown ? peer.floorMs : 0);
+    least = Math.min(least, peer?.memberId === id ? peer.floorMs : 0);
   }
   return least;
 }
@@ -187,7 +186,6 @@ function leastFloor({ self, peers }: GossipState, replicas: readonly Member[]): 
  * old.
  */
 export function hasOpenQuestion({ membership, self, peers, value }: GossipState): boolean {
-  if (membership.isForming) return false;
   const running = new Set([self.origin, ...[...peers.values()].map(({ origin }) => origin)]);
   for (const [origin] of value.value()) {
     if (isReservedOrigin(origin) || running.has(origin)) continue;

@@ -4,12 +4,11 @@
  * gave that cluster up (rule C1), or with its own branch.
  */
 
-import { assert } from '../../../base/assert.js';
 import { HearsayError } from '../../../base/errors.js';
 import { type MemberId, type Name, nameOf } from '../../../base/ids.js';
 import { isAtBranch, isOwnBranch } from '../../../frontend/branch.js';
 import type { FrontendEvent } from '../../../frontend/events.js';
-import { isGivenUpFor, isRefounded } from '../../../frontend/other-cluster.js';
+import { isGivenUpFor } from '../../../frontend/other-cluster.js';
 import { type FrontendState, isMember } from '../../../frontend/state.js';
 import type { Discovery } from '../../../platform/ports/discovery.js';
 import type { EventSink } from '../../../platform/ports/event-sink.js';
@@ -28,12 +27,7 @@ import type {
   ReplicaHello,
   Updated,
 } from '../../../wire/messages.js';
-import {
-  clusterMismatch,
-  clusterOf,
-  foundedCluster,
-  UNKNOWN_CLUSTER,
-} from '../../shared/handshake.js';
+import { clusterMismatch, foundedCluster, UNKNOWN_CLUSTER } from '../../shared/handshake.js';
 import { ClusterChoice, listsAmongOthers } from '../../shared/which-cluster.js';
 import type { ClusterKnown } from '../cluster-status.js';
 import { Pinning } from './pinning.js';
@@ -47,11 +41,11 @@ export interface FrontendClusterInit {
   readonly keepConnected: KeepConnected;
   readonly transport: Transport;
   readonly sink: EventSink;
-  /** Finds replicas. Null with `--members`. */
-  readonly discovery: Discovery | null;
+  /** Finds replicas. */
+  readonly discovery: Discovery;
   /** The only cluster to serve, or null for any. */
   readonly clusterId: string | null;
-  /** The founders in `--members`, or empty. */
+  /** The addresses in `--members`, or empty. */
   readonly members: readonly MemberAddress[];
   /** A replica in this process is found even while discovery is down. */
   readonly ownReplicaAddress?: string | undefined;
@@ -95,19 +89,11 @@ export class FrontendCluster {
   #refusal: string | null = null;
 
   constructor(init: FrontendClusterInit) {
-    const { service, members, discovery, self } = init;
-    const isGiven = members.length > 0;
-    assert(isGiven || discovery !== null, 'members are given, or looked for');
+    const { service, self } = init;
     this.#init = init;
-    this.#identity = isGiven
-      ? clusterOf(
-          service,
-          members.map(({ name }) => name),
-        )
-      : foundedCluster(service, UNKNOWN_CLUSTER, 0);
+    this.#identity = foundedCluster(service, UNKNOWN_CLUSTER, 0);
     this.#finder = new ReplicaFinder({
       ...init,
-      discovery: isGiven ? null : discovery,
       branchAddress: isAtBranch(init.state) ? init.ownReplicaAddress : undefined,
       hello: () => this.#greeting({ ...init.hello(), operations: [], signature: init.signature }),
     });
@@ -121,8 +107,7 @@ export class FrontendCluster {
       onChange: (link) => this.#finder.pin(link),
     });
     // A branch has chosen its cluster, and must serve without a link.
-    if (!isGiven && init.clusterId === null && discovery !== null && !isAtBranch(init.state))
-      this.#choice = this.#newChoice(discovery);
+    if (init.clusterId === null && !isAtBranch(init.state)) this.#choice = this.#newChoice();
   }
 
   /**
@@ -130,15 +115,14 @@ export class FrontendCluster {
    * front end without identifying itself.
    */
   #greeting(hello: FrontendHello): FrontendHello {
-    const { members, clusterId } = this.#init;
-    if (members.length > 0 || clusterId !== null || this.#replicas.size > 0) return hello;
+    if (this.#init.clusterId !== null || this.#replicas.size > 0) return hello;
     return { ...hello, cluster: { ...hello.cluster, clusterId: UNKNOWN_CLUSTER } };
   }
 
-  #newChoice(discovery: Discovery): ClusterChoice {
+  #newChoice(): ClusterChoice {
     return new ClusterChoice({
       network: this.#init,
-      seeds: discovery,
+      seeds: this.#init.discovery,
       sink: this.#init.sink,
       onChosen: (clusterId) => {
         if (clusterId !== null) this.#identity = { ...this.#identity, clusterId };
@@ -201,7 +185,7 @@ export class FrontendCluster {
     if (members.length === 0) {
       const where = this.#finder.addresses.join(', ');
       const what = where === '' ? 'the address of a replica' : `a replica at ${where}`;
-      const why = this.#refusal ?? discovery?.problem ?? null;
+      const why = this.#refusal ?? discovery.problem ?? null;
       return why === null ? what : `${what} (${why})`;
     }
     const away = members.filter(({ name }) => {
@@ -213,9 +197,7 @@ export class FrontendCluster {
 
   /** Begins to dial. */
   start(): void {
-    const { members } = this.#init;
-    if (members.length > 0) this.#finder.follow(members);
-    else if (this.#choice?.isOpen === true) void this.#choice.look();
+    if (this.#choice?.isOpen === true) void this.#choice.look();
     else this.#finder.start();
   }
 
@@ -266,7 +248,7 @@ export class FrontendCluster {
         'the front end is still checking which cluster to serve',
       );
     }
-    const refusal = this.#mismatch(link, hello);
+    const refusal = this.#mismatch(hello);
     this.#refusal = refusal?.message ?? null;
     if (refusal !== null) {
       const { clusterId } = hello.cluster;
@@ -279,19 +261,16 @@ export class FrontendCluster {
     // The choice is final, even if discovery finds other addresses later.
     this.#choice?.stop();
     this.#choice = null;
-    const { name, memberId, address, members } = hello;
+    const { name, memberId, members } = hello;
     const { clusterId } = hello.cluster;
     const generation = Math.max(this.#identity.generation, hello.cluster.generation);
     this.#identity = { ...this.#identity, clusterId, generation };
     // Name the cluster before any answer: a session of another cluster must not accept answers from this one.
     for (const client of this.#unsure) this.#init.links.send(client, this.#init.hello());
     this.#unsure.clear();
-    for (const each of [...members.map((member) => member.address), address]) {
-      this.#finder.book.remember(each);
-    }
+    for (const each of [...members, hello]) this.#finder.book.remember(this.#reached(each).address);
     this.#replicas.set(link, hello);
     this.#pinning.onReplicasChanged();
-    this.#followRefounding();
     this.#handToCore(link, name, memberId);
     this.#finder.up(link, name);
     if (this.#wantsEvents && this.isLasting(link))
@@ -312,9 +291,9 @@ export class FrontendCluster {
 
   #isSupersededBy(hello: ReplicaHello): boolean {
     const { name, cluster } = hello;
-    const { discovery, clusterId, state, service } = this.#init;
+    const { clusterId, state, service } = this.#init;
     const own = this.#identity.clusterId;
-    if (discovery === null || clusterId !== null || this.#replicas.size > 0) return false;
+    if (clusterId !== null || this.#replicas.size > 0) return false;
     if (own === UNKNOWN_CLUSTER || own === cluster.clusterId) return false;
     if (cluster.service !== service.name) return false;
     const lists = (member: Name): boolean => listsAmongOthers(hello, member);
@@ -333,14 +312,13 @@ export class FrontendCluster {
   }
 
   #leaveCluster({ name, cluster }: ReplicaHello): void {
-    const { discovery, handle, sink } = this.#init;
-    if (discovery === null) return;
+    const { handle, sink } = this.#init;
     const words = `cluster ${this.#identity.clusterId} is gone: ${name} belongs to ${cluster.clusterId}`;
     sink.say('warn', `changes its cluster, because ${words}`);
     this.#isSeen = false;
     this.#identity = { ...this.#identity, clusterId: UNKNOWN_CLUSTER, generation: 0 };
     this.#isGreeted = false;
-    this.#choice = this.#newChoice(discovery);
+    this.#choice = this.#newChoice();
     handle({ kind: 'cluster-left', nowMs: this.#nowMs() });
     this.#finder.follow([]);
   }
@@ -400,30 +378,16 @@ export class FrontendCluster {
     return isAwaited === true ? ownReplicaAddress : undefined;
   }
 
-  /** An address in `--members` overrides the advertised address, which this machine may be unable to reach. */
   get #members(): readonly MemberAddress[] {
-    const { members: listed, state } = this.#init;
-    return (state.known?.configuration.members ?? []).map((member) => ({
-      ...member,
-      ...listed.find(({ name }) => name === member.name),
-    }));
+    return (this.#init.state.known?.configuration.members ?? []).map((each) => this.#reached(each));
   }
 
-  /** Returns to epoch 1 with the founders' new cluster. */
-  #followRefounding(): void {
-    const { members: listed, state, handle, sink } = this.#init;
-    if (listed.length === 0 || !isRefounded(state, this.#replicas.values())) return;
-    sink.say('warn', 'all members have restarted without their data; serves their new cluster');
-    handle({ kind: 'cluster-left', nowMs: this.#nowMs() });
-    this.#finder.follow(listed);
+  /** An address in `--members` overrides the advertised address, which this machine may be unable to reach. */
+  #reached(member: MemberAddress): MemberAddress {
+    return { ...member, ...this.#init.members.find(({ name }) => name === member.name) };
   }
 
-  #mismatch(link: LinkId, hello: ReplicaHello): HearsayError | null {
-    const expected = this.#finder.expectedAt(link);
-    if (expected !== null && hello.name !== expected) {
-      const message = `${expected} was expected at ${hello.address}, but ${hello.name} answered; correct --members`;
-      return new HearsayError('INVALID', message);
-    }
+  #mismatch(hello: ReplicaHello): HearsayError | null {
     const { clusterId, generation } = hello.cluster;
     const wanted = this.#init.clusterId;
     if (wanted !== null && clusterId !== wanted) {

@@ -19,8 +19,7 @@ const LINGER_MS = 60_000;
 
 export interface ReplicaFinderInit extends Omit<DialledInit, 'endsUnwanted'> {
   readonly scheduler: Scheduler;
-  /** Null with `--members`. */
-  readonly discovery: Discovery | null;
+  readonly discovery: Discovery;
   /** The address of the branch in this process, which is then the only replica that is always dialled (rule K4). */
   readonly branchAddress?: string | undefined;
 }
@@ -36,7 +35,7 @@ export class ReplicaFinder {
   /** The addresses to try while no member is reachable. */
   readonly book: AddressBook;
   /** True while the whole address book is dialled. */
-  #isSeeking: boolean;
+  #isSeeking = true;
   #further: string | undefined;
   /** The only address to dial, if any. */
   #only: string | null = null;
@@ -49,7 +48,6 @@ export class ReplicaFinder {
     this.#init = init;
     this.book = new AddressBook(init.discovery);
     this.#dialled = new Dialled({ ...init, endsUnwanted: true });
-    this.#isSeeking = init.discovery !== null;
   }
 
   start(): void {
@@ -89,13 +87,6 @@ export class ReplicaFinder {
   pin(link: LinkId | null): void {
     this.#only = link === null ? null : this.#dialled.keyOf(link);
     this.#dial();
-  }
-
-  /** With `--members`, returns the member expected on this link. Otherwise returns null. */
-  expectedAt(link: LinkId): Name | null {
-    const address = this.#dialled.keyOf(link);
-    if (address === null || this.#init.discovery !== null) return null;
-    return this.#members.get(address) ?? null;
   }
 
   /** Whether this process dialled the connection. */
@@ -138,7 +129,7 @@ export class ReplicaFinder {
   /** Starts seeking after `PATIENCE_MS` without a member, and stops when a member is reached. */
   #lookAgain(): void {
     const { discovery, scheduler } = this.#init;
-    if (discovery === null || this.#isStopped || this.#init.branchAddress !== undefined) return;
+    if (this.#isStopped || this.#init.branchAddress !== undefined) return;
     if (this.#reachesMember) {
       this.#timer?.cancel();
       this.#timer = null;

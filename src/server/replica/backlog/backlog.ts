@@ -1,12 +1,12 @@
 /**
- * Keeps on disk what absent members lack (rule A38). Writes segments, reads them for fetches, and removes them once
+ * Keeps on disk what absent members and joiners lack (rule A38). Writes segments, reads them for fetches, and removes them once
  * all members have caught up. The core learns only the backlog's extent, and compacts the logs up to there.
  */
 
 import { FatalError, thrownText } from '../../../base/errors.js';
 import { LIMITS } from '../../../base/limits.js';
 import { FORCED_ORIGIN, orderedIn } from '../../../log/forced-log.js';
-import { fullness, keepsBacklog } from '../../../replica/questions.js';
+import { fullness } from '../../../replica/questions.js';
 import type { LinkId } from '../../../replica/interface/events.js';
 import type { ReplicaState, SnapshotState } from '../../../replica/state.js';
 import type { MissingRange, VectorTimestamp } from '../../../timestamp/vector-timestamp.js';
@@ -14,6 +14,7 @@ import type { LastSeen } from '../../../wire/backlog.js';
 import type { Fetch } from '../../../wire/messages.js';
 import type { ReplicaComponents, ReplicaContext } from '../components.js';
 import type { DiskReading } from '../disk/disk-reserve.js';
+import { LogHold } from './log-hold.js';
 import { MemberProgress, readLastSeen } from './member-progress.js';
 import { nextSegment } from './next-segment.js';
 import { searchBacklog } from './search.js';
@@ -53,6 +54,7 @@ export class Backlog {
   readonly #init: BacklogInit;
   readonly segments: BacklogSegments;
   readonly progress: MemberProgress;
+  readonly hold: LogHold;
   #fetches: { readonly link: LinkId; readonly fetch: Fetch }[] = [];
   #isChanging = false;
   #isReading = false;
@@ -67,6 +69,7 @@ export class Backlog {
     this.#init = init;
     this.segments = segments;
     this.progress = new MemberProgress(context, segments, lastSeen);
+    this.hold = new LogHold(context, () => this.#tellCore());
   }
 
   get report(): { readonly bytes: number; readonly isDamaged: boolean } {
@@ -78,6 +81,7 @@ export class Backlog {
   flush(): void {
     const { loop, onWriteFailure } = this.#context;
     if (loop.isStopped) return;
+    this.hold.releaseIfDue();
     const change = this.#isChanging ? null : this.#nextChange();
     if (change !== null) {
       this.#isChanging = true;
@@ -160,17 +164,19 @@ export class Backlog {
   #tellCore(): void {
     const { loop } = this.#context;
     const [{ extent }, isDiskFull] = [this.segments, this.#isDiskFull];
-    loop.handle({ kind: 'backlog-changed', extent, isDiskFull, nowMs: loop.nowMs() });
+    const { joiners } = this.hold;
+    loop.handle({ kind: 'backlog-changed', extent, isDiskFull, joiners, nowMs: loop.nowMs() });
   }
 
   #nextChange(): Promise<void> | null {
     const { state, sink } = this.#context;
     const oldest = this.segments.all[0];
-    const mayWrite = fullness(state) > KEPT_SHARE && keepsBacklog(state);
+    const mayWrite = fullness(state) > KEPT_SHARE && state.tuning.keepsBacklog;
     const contents = mayWrite ? nextSegment(state, this.#keptShare) : null;
     if (contents !== null) {
+      const lacking = this.hold.joiners.length > 0 ? 'a joiner' : 'members that lack them';
       if (oldest === undefined)
-        sink.say('info', 'keeps updates on disk for members that lack them; see hearsay status');
+        sink.say('info', `keeps updates on disk for ${lacking}; see hearsay status`);
       return this.segments.append(contents);
     }
     const isObsolete = oldest !== undefined && oldest.number <= this.#obsolete;
@@ -206,7 +212,7 @@ export class Backlog {
   /** Returns the number up to which all peers hold the segments, or 0. */
   #lastDelivered(): number {
     const { all } = this.segments;
-    if (all.length === 0) return 0;
+    if (all.length === 0 || this.hold.joiners.length > 0) return 0;
     const reports = this.progress.coveredReports();
     const needed = all.findIndex((each) => !reports.every((held) => this.#isHeld(each, held)));
     return all[(needed < 0 ? all.length : needed) - 1]?.number ?? 0;

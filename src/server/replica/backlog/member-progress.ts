@@ -41,7 +41,7 @@ interface Pursuit {
 export class MemberProgress {
   readonly #context: ReplicaContext;
   readonly #segments: BacklogSegments;
-  #lastSeen: Map<MemberId | null, LastSeen>;
+  #lastSeen: Map<MemberId, LastSeen>;
   #pursuits = new Map<Name, Pursuit>();
   readonly #startedAtMs: number;
   #saved: { readonly atMs: number; readonly absent: string };
@@ -146,7 +146,7 @@ export class MemberProgress {
   /** Returns the peer, if this start has met the member. */
   #peerOf({ name, id }: Member) {
     const peer = this.#context.state.peers.get(name);
-    return peer?.memberId != null && (id === null || peer.memberId === id) ? peer : undefined;
+    return peer?.memberId === id ? peer : undefined;
   }
 
   #look(): void {
@@ -156,7 +156,6 @@ export class MemberProgress {
       const { id, name } = member;
       const [peer, seen] = [this.#peerOf(member), this.#lastSeen.get(id)];
       if (peer?.link != null) pursuits.set(name, this.#pursuitOf(name, peer.timestamp, wallMs));
-      if (id === null) continue;
       lastSeen.set(id, {
         id,
         atMs: peer?.link == null ? (seen?.atMs ?? wallMs) : wallMs,

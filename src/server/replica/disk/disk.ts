@@ -4,7 +4,6 @@ import { HearsayError } from '../../../base/errors.js';
 import type { Name } from '../../../base/ids.js';
 import {
   awaitsRoom,
-  describeForming,
   fullnessBetween,
   isListed,
   isLogNearlyFull,
@@ -28,7 +27,6 @@ import { Backlog, type StoredBacklog } from '../backlog/backlog.js';
 import type { History } from '../history/history.js';
 import { DiskReserve } from './disk-reserve.js';
 import { JournalWriter } from './journal-writer.js';
-import { LogHold } from './log-hold.js';
 import type { RecoveredReplica } from './recovery.js';
 import { type Donation, SnapshotDonor } from './snapshot-donor.js';
 import { SnapshotSaver, type TakenSnapshot } from './snapshot-saver.js';
@@ -56,7 +54,6 @@ export class ReplicaDisk implements DriverPart {
   readonly kinds = KINDS;
   readonly #context: ReplicaContext;
   readonly lock: SnapshotLock;
-  readonly hold: LogHold;
   readonly #joiners = new Map<LinkId, Name>();
   /** Requests for a new snapshot that wait for the lock. */
   readonly #queued = new Map<LinkId, GetSnapshot | GetBackup>();
@@ -97,7 +94,6 @@ export class ReplicaDisk implements DriverPart {
       peers: () => linksAmongMembers(state),
       onAcquired: () => loop.flushSoon(),
     });
-    this.hold = new LogHold(context);
     this.backlog = new Backlog(context, stored, {
       disk: () => this.reserve.reading,
       requestSnapshot: () => void this.requestSnapshot(),
@@ -127,7 +123,7 @@ export class ReplicaDisk implements DriverPart {
       onSaved: (reflected) => {
         this.lock.release();
         this.backlog.onSnapshotSaved();
-        this.hold.onSaved(reflected);
+        loop.handle({ kind: 'snapshot-saved', ...reflected, nowMs: loop.nowMs() });
       },
       mayTake: () => maySave() && this.#mayCopy(),
       take: () => {
@@ -219,9 +215,7 @@ export class ReplicaDisk implements DriverPart {
   onMessage(link: LinkId, message: Extract<Message, { kind: (typeof KINDS)[number] }>): void {
     const { state, service, links } = this.#context;
     if (message.kind === 'snapshot-turn') return this.lock.onMessage(link, message);
-    if (message.kind === 'hold-log') return this.hold.extend(message.name, message.forMs);
-    if (message.kind === 'get-snapshot' && state.membership.isForming)
-      return links.reject(link, new HearsayError('UNAVAILABLE', describeForming(state)));
+    if (message.kind === 'hold-log') return this.backlog.hold.extend(message.name, message.forMs);
     if (isListed(state) && service.settle()) return this.#onRequest(link, message);
     const why = isListed(state) ? 'has updates left to execute' : 'is not a member yet';
     const error = new HearsayError('UNAVAILABLE', `${state.self.name} ${why}`);
@@ -230,11 +224,11 @@ export class ReplicaDisk implements DriverPart {
   }
 
   #onRequest(link: LinkId, message: GetSnapshot | GetBackup): void {
-    const { service, state, links } = this.#context;
+    const { service, state, links, init } = this.#context;
     const name = this.#joiners.get(link);
-    if (name !== undefined && service.usedBytes >= SMALL_STATE_BYTES) {
+    if (name !== undefined && service.usedBytes >= (init.holdsLogFromBytes ?? SMALL_STATE_BYTES)) {
       const forMs = LOADING_MS + Math.round(service.usedBytes / LOADED_BYTES_A_MS);
-      this.hold.extend(name, forMs);
+      this.backlog.hold.extend(name, forMs);
       for (const peer of linksAmongMembers(state))
         links.send(peer, { kind: 'hold-log', name, forMs });
     }
@@ -252,7 +246,6 @@ export class ReplicaDisk implements DriverPart {
   }
 
   eachSecond(): void {
-    this.hold.releaseIfDue();
     this.lock.askAwaited();
     this.donor.serve();
     try {
@@ -280,7 +273,6 @@ export class ReplicaDisk implements DriverPart {
 
   stop(): void {
     this.lock.release();
-    this.hold.stop();
     this.#reclaimer.stop();
     this.donor.stop();
     this.writer.stop();
@@ -310,12 +302,12 @@ function takeOwn({ state, service }: ReplicaContext, writer: JournalWriter): Tak
 /** The state as it is now, for a joining replica or a backup. */
 function takeForOthers(
   { state, service }: ReplicaContext,
-  { writer, hold }: ReplicaDisk,
+  { writer, backlog }: ReplicaDisk,
   isBackup: boolean,
 ): Donation {
   const view = service.view();
   const bytes = packSnapshot(isBackup ? snapshotForBackup(state) : snapshotForJoiner(state), view);
-  const reflected = reflectedBy(state);
-  const isOutdated = (): boolean => !hold.reaches(reflected);
+  const isKept = backlog.hold.watch(reflectedBy(state));
+  const isOutdated = (): boolean => !isKept();
   return { bytes, isOutdated, items: writer.appended, close: () => view.close() };
 }

@@ -56,24 +56,20 @@ export interface StateLoading {
 interface Stores extends StateLoading {
   readonly journal: Journal;
   readonly database: StateDatabase;
-  readonly isOnlyMember: boolean;
   readonly isBranch: boolean;
 }
 
 /**
- * Loads the state into `database`, and returns what `startReplica` needs. Throws FatalError if the journal of a
- * cluster's only member is damaged.
+ * Loads the state into `database`, and returns what `startReplica` needs. Throws FatalError.
  */
 export async function recoverReplica(
   journal: Journal,
   database: StateDatabase,
-  isOnlyMember: boolean,
   loading: StateLoading = { former: null, onProgress: () => {} },
   isBranch = false,
 ): Promise<RecoveredReplica> {
-  if (isOnlyMember) refuseDamage(journal);
   try {
-    return await readAll({ journal, database, isOnlyMember, isBranch, ...loading });
+    return await readAll({ journal, database, isBranch, ...loading });
   } catch (cause) {
     if (cause instanceof InvariantError) throw contradiction(cause);
     // The system's errors have codes, ours do not.
@@ -224,9 +220,8 @@ async function chooseSnapshot(
     const isTooOld = isTrimmedPast(place, content);
     if (!isTooOld && isCovered(state, transitions, content)) return { found, place, content };
     // An older snapshot would replace these pages, which hold the only copy of the updates that the journal lost.
-    const members = state.membership?.configuration.members;
     const hasNoPeer =
-      !stores.isBranch && (members === undefined ? stores.isOnlyMember : members.length === 1);
+      !stores.isBranch && (state.membership?.configuration.members.length ?? 1) === 1;
     if (found.source !== 'journal' && hasNoPeer) refuseDamage(journal);
     // Damage explains why the pages are ahead, and a branch's office has the state (rule L3).
     if (isTooOld || (stores.isBranch && journal.damage?.groupsLost === true)) continue;

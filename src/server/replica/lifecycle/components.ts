@@ -5,10 +5,9 @@ import type { FatalError, HearsayError } from '../../../base/errors.js';
 import type { MemberId } from '../../../base/ids.js';
 import type { FormerState, StateDatabase } from '../../../platform/ports/database.js';
 import type { ReplicaStorage } from '../../../platform/ports/replica-storage.js';
-import type { AddressSource } from '../../../platform/runtime/address-book.js';
-import type { MemberAddress } from '../../../wire/messages.js';
 import type { ReplicaComponents, ReplicaSettings } from '../components.js';
 import type { Import } from '../../shared/initial-hash.js';
+import type { WantedCluster } from './wanted-cluster.js';
 
 export interface LifecycleComponents
   extends Omit<ReplicaComponents, 'journal' | 'backlog' | 'database'> {
@@ -20,20 +19,6 @@ export interface LifecycleComponents
     member: MemberId,
     storage: ReplicaStorage,
   ) => Promise<FormerState | null>;
-}
-
-/** How a process finds or founds its cluster. */
-export interface WantedCluster {
-  /** The founders in `--members`, or empty. Without data, the process founds the cluster with them (rule C7). */
-  readonly listed: readonly MemberAddress[];
-  /** Without data: found a cluster, unless a seed answers for one. */
-  readonly founds: boolean;
-  /** The addresses of replicas to join, if any were given. */
-  readonly seeds: AddressSource | null;
-  /** Without data: take the place of a dead member of the same name. */
-  readonly replaces: boolean;
-  /** The cluster to found, or the only one to join; null: a new one, or any. */
-  readonly clusterId: string | null;
 }
 
 /** A cluster's initial state. A restored backup also records which updates were executed. */

@@ -1,18 +1,18 @@
 /** What all phases of one directory share: the components and settings, and what follows from them. */
 
-import { assert } from '../../../base/assert.js';
 import type { OnProgress } from '../../../base/byte-source.js';
 import { FatalError } from '../../../base/errors.js';
 import type { Identity } from '../../../platform/ports/replica-storage.js';
 import type { Transport } from '../../../platform/ports/transport.js';
-import { AddressBook } from '../../../platform/runtime/address-book.js';
+import { AddressBook, withoutScheme } from '../../../platform/runtime/address-book.js';
 import type { Asker } from '../../shared/ask.js';
-import { givenClusterId } from '../../shared/handshake.js';
 import type { LifecycleComponents, LifecycleInit } from './components.js';
 import type { SharedListener } from './shared-listener.js';
+import { listedClusterId } from './stored-founders.js';
 
 /** Time between two log lines about a long copy of the state. */
 const PROGRESS_MS = 3000;
+const CAUSE_LENGTH = 200;
 
 export class LifecycleContext {
   readonly components: LifecycleComponents;
@@ -21,8 +21,10 @@ export class LifecycleContext {
   readonly isSuccessor: boolean;
   /** Tells a long step that its result is not needed. */
   isStopped = false;
-  /** Describes a long copy of the state, or is null. */
-  copying: string | null = null;
+  /** Describes what a long step before the driver's start waits for, or is null. */
+  obstacle: string | null = null;
+  /** Runs whenever such a step waits for another process. */
+  onWaiting = (): void => {};
   readonly #listener: SharedListener;
 
   constructor(
@@ -66,23 +68,27 @@ export class LifecycleContext {
     return { ...this.components, name, isBranch, replaces, clusterId, initialHash: null };
   }
 
-  /** The id of the cluster that `--members` names, or null. */
-  get listedId(): string | null {
-    const names = this.init.cluster.listed.map(({ name }) => name);
-    return names.length === 0 ? null : givenClusterId(this.components.service.name, names);
+  /** Throws FatalError if the data need `--members`, and that flag is missing. */
+  clusterIdOf({ clusterId }: Identity): string {
+    const { service, storage } = this.components;
+    return clusterId ?? listedClusterId(service.name, this.init.cluster.listed, storage.where);
   }
 
-  clusterIdOf(identity: Identity): string {
-    const clusterId = identity.clusterId ?? this.listedId;
-    assert(clusterId !== null, 'the data or --members name the cluster');
-    return clusterId;
+  isOwn(address: string): boolean {
+    return withoutScheme(address) === this.ownAddress;
   }
 
-  /** The seeds, the other founders, and further addresses. */
+  /** The seeds, and further addresses. */
   addressBook(addresses: readonly string[] = []): AddressBook {
-    const { name, cluster } = this.init;
-    const listed = cluster.listed.filter((each) => each.name !== name).map((each) => each.address);
-    return new AddressBook(cluster.seeds, [...listed, ...addresses]);
+    return new AddressBook(this.init.cluster.seeds, addresses);
+  }
+
+  /** Reports that a step waits for another process, which may take any time. */
+  waitFor(what: string, cause?: Error): void {
+    // Two waiting replicas quote each other's reasons, which would grow without a limit.
+    this.obstacle =
+      cause === undefined ? what : `${what} (${cause.message.slice(0, CAUSE_LENGTH)})`;
+    this.onWaiting();
   }
 
   /** Reports a copy of the state to health checks and the log, and aborts the copy when the process stops. */
@@ -93,7 +99,7 @@ export class LifecycleContext {
       if (scheduler.monotonicMs() - loggedAtMs < PROGRESS_MS) return;
       if (this.isStopped) throw new FatalError('this process is stopping');
       loggedAtMs = scheduler.monotonicMs();
-      this.copying = `its data (${step}, ${words})`;
+      this.obstacle = `its data (${step}, ${words})`;
       sink.say('info', `is ${step}: ${words}`);
     };
   }

@@ -1,6 +1,5 @@
 /** The identity in a data directory: created by founding or joining, then checked and counted at each start. */
 
-import { FatalError } from '../../../base/errors.js';
 import { clusterIdAfter, memberIdOf } from '../../../base/ids.js';
 import type { Random } from '../../../base/random.js';
 import { NO_FORCED } from '../../../log/forced-log.js';
@@ -8,7 +7,6 @@ import { founded, type Member } from '../../../log/membership.js';
 import type { Journal } from '../../../platform/ports/journal.js';
 import type {
   Beginning,
-  Identity,
   ReplicaStorage,
   OpenStorage,
 } from '../../../platform/ports/replica-storage.js';
@@ -33,8 +31,8 @@ interface Founder {
   readonly random: Random;
   readonly address: string;
   readonly wallMs: number;
-  /** The cluster to found; undefined: a new one; null: the members are given. */
-  readonly clusterId: string | null | undefined;
+  /** The cluster to found; null: a new one. */
+  readonly clusterId: string | null;
 }
 
 /** Makes an identity that begins with the initial state. */
@@ -44,14 +42,12 @@ export async function makeFirstIdentity(
 ): Promise<OpenStorage> {
   const { stateHash, filesHash, database, restored, verify } = await initial();
   await verify?.();
-  if (wanted === null && restored !== undefined) throw new FatalError(NEEDS_ONE_FOUNDER);
-  const clusterId = wanted === undefined ? newClusterId(random, restored, wallMs) : wanted;
+  const clusterId = wanted ?? newClusterId(random, restored, wallMs);
   const nonce = random.nonce(MEMBER_NONCE);
   const founder = { name, id: memberIdOf(name, nonce), address };
-  const begun = clusterId === null ? EMPTY_SNAPSHOT : foundedState(founder, versions[1]);
+  const begun = foundedState(founder, versions[1]);
   const state = restored === undefined ? begun : withPast(begun, restored.past, wallMs);
-  // The founders of `--members` compare their hashes, and may have saved equal tables as different files.
-  const recordsFiles = clusterId !== null && restored === undefined && filesHash !== undefined;
+  const recordsFiles = restored === undefined && filesHash !== undefined;
   const initialHash = recordsFiles ? foundersHash(stateHash, filesHash) : stateHash;
   return storage.begin({
     identity: { nonce, initialHash, clusterId, generation: 0 },
@@ -84,30 +80,12 @@ function newClusterId(
     : clusterIdAfter(restored.clusterId, nonce, wallMs, restored.refills);
 }
 
-const NEEDS_ONE_FOUNDER =
-  'a backup was restored here, but a cluster with --members cannot start from a backup: ' +
-  'start the first replica with --init, and the others with --join';
-
 /** The first state of a cluster: its founder is the only member, and has forgotten nothing. */
 const foundedState = (founder: Member, version: number): SnapshotState => ({
   ...EMPTY_SNAPSHOT,
   membership: founded([founder], version),
   forced: { ...NO_FORCED, executed: 0, executedView: ZERO_BALLOT, mayVote: true },
 });
-
-/** Throws FatalError if the existing data contradict `--members`. */
-export function expectSuitable(
-  { clusterId }: Identity,
-  where: string,
-  listedId: string | null,
-): void {
-  if (listedId === null ? clusterId !== null : (clusterId ?? listedId) === listedId) return;
-  const made =
-    clusterId === null ? 'with --members' : `for cluster ${clusterId}, without these --members`;
-  throw new FatalError(
-    `${where} was made ${made}: start it with its original --members, or without that flag if it had none, or choose another --data`,
-  );
-}
 
 /** Length of the nonce that distinguishes two starts with the same number, and names the origin (rule A1). */
 const START_NONCE = 6;

@@ -35,11 +35,6 @@ export class ImportCheck {
     this.#sink = sink;
   }
 
-  /** Whether a formed cluster began with the imported state. Otherwise its members reject a replica that founds with that state. */
-  isStateOf(formed: ReplicaHello): boolean {
-    return this.#import.stateHash === stateHashIn(formed.initialHash);
-  }
-
   /** Throws INVALID if the data in `where` began with another import. */
   expectData(beginning: Beginning, where: string): void {
     if (this.#accepts(beginning)) return;

@@ -56,6 +56,11 @@ export class Joining {
     return this.#joiner?.waitsFor ?? null;
   }
 
+  /** Whether this process has never belonged to a cluster, and has no snapshot yet. */
+  get hasNoCluster(): boolean {
+    return this.wish.clusterId === undefined && this.#joiner !== null;
+  }
+
   stop(): void {
     this.#joiner?.stop();
   }
@@ -75,7 +80,8 @@ export class Joining {
     const download = new SnapshotDownload(() => components.storage.newSpool('download'));
     try {
       const settings = { ...context.asker, isPatient: false, ...wish };
-      this.#joiner = new Joiner({ ...settings, seeds, download, initialHash });
+      const isOwn = (address: string): boolean => context.isOwn(address);
+      this.#joiner = new Joiner({ ...settings, seeds, isOwn, download, initialHash });
       const joined = await this.#joiner.join();
       this.#joiner = null;
       if (joined === null || context.isStopped) return null;

@@ -5,9 +5,10 @@
 
 import { assert, unreachable } from '../../../base/assert.js';
 import { type Damage, fatal } from '../../../base/errors.js';
+import { memberIdOf } from '../../../base/ids.js';
 import type { Identity, OpenStorage } from '../../../platform/ports/replica-storage.js';
+import type { Hello } from '../../../wire/messages.js';
 import { anonymous, askAll } from '../../shared/ask.js';
-import { isForming } from '../../shared/handshake.js';
 import type { IdentityEnd } from '../components.js';
 import type { ReplicaDriver } from '../driver.js';
 import { predecessorInFiles } from '../rejoin/inherited-records.js';
@@ -15,7 +16,7 @@ import { newNote, noteDamagedValue, readNote, writeNote } from '../rejoin/rejoin
 import { giveUpSecond } from '../rejoin/second-cluster.js';
 import type { LifecycleComponents, LifecycleInit } from './components.js';
 import { LifecycleContext } from './context.js';
-import { SharedListener } from './shared-listener.js';
+import { type OwnData, SharedListener } from './shared-listener.js';
 import { wishAfter } from './joined-identity.js';
 import { found, open, probeForCluster, toFirstCluster, toJoining } from './opening.js';
 import {
@@ -30,10 +31,12 @@ import {
 import { damageIn, keepLostForced, startIdentity } from './running-identity.js';
 import { Replacement } from './replacement.js';
 
-export type { LifecycleComponents, LifecycleInit, WantedCluster } from './components.js';
+export type { LifecycleComponents, LifecycleInit } from './components.js';
 
 /** These phases may wait for other processes without a limit, so `start` does not await them. */
 const LASTING: readonly Phase['kind'][] = ['joining', 'serving', 'replacing', 'stopped'];
+
+const NO_REPORT: OwnData = { hasNoCluster: false, founderId: null };
 
 export class ReplicaLifecycle {
   readonly #context: LifecycleContext;
@@ -41,7 +44,7 @@ export class ReplicaLifecycle {
   #phase: Phase;
 
   /**
-   * Resolves when the replica serves, has begun to join or rejoin, or is stopped. Rejects with FatalError if the port or
+   * Resolves when the replica serves, waits for another process, or is stopped. Rejects with FatalError if the port or
    * the data are unusable, and with INVALID if the data have another initial state.
    */
   static async start(
@@ -59,10 +62,7 @@ export class ReplicaLifecycle {
         reason: () =>
           `${init.name} does not serve yet: it waits for ${lifecycle?.waitsFor ?? 'its start'}`,
         onRejected: (what) => sink.say('warn', what),
-        onCaller: (hello) => {
-          if (lifecycle !== null && lifecycle.#phase.kind === 'probing')
-            lifecycle.#phase.probe.onCaller(hello);
-        },
+        onCaller: (hello) => (lifecycle === null ? NO_REPORT : lifecycle.#onCaller(hello)),
       });
       lifecycle = new ReplicaLifecycle(
         new LifecycleContext(components, init, listener),
@@ -70,14 +70,13 @@ export class ReplicaLifecycle {
         openStorage,
       );
       init.onOpen?.(lifecycle);
-      await lifecycle.#runUntil(LASTING);
+      await lifecycle.#begin();
     } catch (error) {
       await lifecycle?.kill();
       await openStorage?.journal.close();
       await storage.release();
       throw error;
     }
-    lifecycle.#runUntil(['stopped']).catch((error: unknown) => lifecycle.#halt(error));
     return lifecycle;
   }
 
@@ -104,7 +103,7 @@ export class ReplicaLifecycle {
   /** Describes what keeps the replica from serving as a member or branch, or is null. */
   get waitsFor(): string | null {
     if (this.driver !== null) return this.driver.waitsToServe;
-    return obstacleIn(this.#phase) ?? this.#context.copying ?? 'its data';
+    return obstacleIn(this.#phase) ?? this.#context.obstacle ?? 'its data';
   }
 
   /** True for a member whose incarnation is confirmed, and whose records are accepted. An unconfirmed one may be a copy. */
@@ -132,6 +131,34 @@ export class ReplicaLifecycle {
   /** Ends at once, as a crash would. */
   kill(): Promise<void> {
     return this.#stop('kill');
+  }
+
+  /** Resolves at the first wait without a limit. A later error halts the process. */
+  #begin(): Promise<void> {
+    return new Promise((resolve, reject) => {
+      let onError = reject;
+      const onBegun = (): void => {
+        onError = (error) => this.#halt(error);
+        resolve();
+      };
+      this.#context.onWaiting = onBegun;
+      this.#runUntil(LASTING)
+        .then(onBegun)
+        .then(() => this.#runUntil(['stopped']))
+        .catch((error: unknown) => onError(error));
+    });
+  }
+
+  #onCaller(hello: Hello): OwnData {
+    const phase = this.#phase;
+    if (phase.kind === 'probing') {
+      phase.probe.onCaller(hello);
+      return { ...NO_REPORT, hasNoCluster: hello.role === 'joiner' && phase.probe.yieldsTo(hello) };
+    }
+    if (phase.kind === 'joining') return { ...NO_REPORT, hasNoCluster: phase.joining.hasNoCluster };
+    const identity = phase.kind === 'loading' ? phase.openStorage.identity : undefined;
+    if (identity?.clusterId !== null) return NO_REPORT;
+    return { ...NO_REPORT, founderId: memberIdOf(this.#context.init.name, identity.nonce) };
   }
 
   async #stop(how: 'drain' | 'close' | 'kill'): Promise<void> {
@@ -230,7 +257,7 @@ export class ReplicaLifecycle {
     if (context.isBranch) return true;
     const asker = anonymous(context.components, context.clusterIdOf(identity));
     const { hellos } = await askAll(asker, context.addressBook().addresses());
-    return hellos.some((hello) => hello.name !== context.init.name && !isForming(hello));
+    return hellos.some((hello) => hello.name !== context.init.name);
   }
 
   /** A branch drops a damaged value of its metadata, and stands in. After any other damage, a successor reads the files (rule L3). */

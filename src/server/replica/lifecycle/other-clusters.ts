@@ -69,7 +69,7 @@ export class OtherClusters {
   async #onOtherMember(driver: ReplicaDriver, hello: ReplicaHello): Promise<void> {
     const { components, init } = this.#context;
     // The launcher that drew the id of this cluster knows that it is the right one.
-    if (init.cluster.listed.length > 0 || init.cluster.clusterId !== null) return;
+    if (init.cluster.clusterId !== null) return;
     const first = clusterMissing(init.name, components.service.name, hello);
     if (first === null || driver.written === null || this.#isChecking) return;
     if (isRestoredBeside(this.#identity, hello)) return this.#reportOnce(describeOldCluster(first));

@@ -2,8 +2,8 @@
 
 import type { Name } from '../../../base/ids.js';
 import type { OpenStorage } from '../../../platform/ports/replica-storage.js';
-import type { ClusterProbe } from '../../shared/which-cluster.js';
 import type { ReplicaDriver } from '../driver.js';
+import type { ClusterProbe } from './cluster-probe.js';
 import type { RestoredBackup } from './components.js';
 import type { Joining } from './joined-identity.js';
 import type { Ending, RunningIdentity } from './running-identity.js';
@@ -44,7 +44,7 @@ export type PhaseOf<Kind> = Extract<Phase, { kind: Kind }>;
 
 /** Besides these transitions, a signal or a fatal error leads from any phase to `stopped`, and so does a retirement from `ending`. */
 export const TRANSITIONS: Readonly<Record<Phase['kind'], readonly Phase['kind'][]>> = {
-  opening: ['probing', 'founding', 'joining', 'loading'],
+  opening: ['probing', 'joining', 'loading'],
   probing: ['founding', 'joining'],
   founding: ['loading'],
   joining: ['loading'],
@@ -74,7 +74,6 @@ export function obstacleIn(phase: Phase): string | null {
 
 /** Ends all that runs in a phase. */
 export async function stopPhase(phase: Phase, how: 'drain' | 'close' | 'kill'): Promise<void> {
-  if (phase.kind === 'probing') phase.probe.stop();
   if (phase.kind === 'joining') phase.joining.stop();
   if (phase.kind === 'ending' && how === 'kill') await phase.identity.driver.kill();
   const successor =

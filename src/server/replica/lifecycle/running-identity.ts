@@ -14,6 +14,7 @@ import { hasUpdates, RESUBMIT } from '../rejoin/stored-updates.js';
 import type { LifecycleContext } from './context.js';
 import { OtherClusters, type SecondCluster } from './other-clusters.js';
 import { beginStart } from './start.js';
+import { withFounders } from './stored-founders.js';
 
 /** Why a driver has stopped by itself, or must stop. */
 export type Ending =
@@ -76,6 +77,10 @@ export async function startIdentity(
   driver = await startDriver(context, openStorage, {
     ...{ ...settings, ...start, memberId, rebuildsFrom, resubmits, unsettled },
     cluster: { clusterId, generation: identity.generation, listed, seeds: new AddressBook(seeds) },
+    withFounders:
+      identity.clusterId === null
+        ? (stored) => withFounders(context, openStorage, stored)
+        : undefined,
     initialHash: identity.initialHash,
     advertise: context.ownAddress,
     saveUnsettled: (updates) => storage.saveUnsettled(updates),
@@ -113,7 +118,7 @@ async function startDriver(
     throw error;
   } finally {
     former?.close();
-    context.copying = null;
+    context.obstacle = null;
   }
 }
 

@@ -12,8 +12,12 @@ import type {
   Transport,
 } from '../../../platform/ports/transport.js';
 import { encodeFrames, helloIn } from '../../../wire/codec.js';
-import type { Hello } from '../../../wire/messages.js';
+import { type Hello, type Message, MESSAGES } from '../../../wire/messages.js';
+import type { NotServing } from '../../../wire/messages/membership.js';
+import { agreedVersion } from '../../../wire/versions.js';
 import { objectionToOperator } from '../../shared/operator-guard.js';
+
+export type OwnData = Pick<NotServing, 'hasNoCluster' | 'founderId'>;
 
 export interface SharedListenerInit {
   readonly transport: Transport;
@@ -23,8 +27,8 @@ export interface SharedListenerInit {
   readonly onRejected: (what: string) => void;
   /** Explains why no driver serves. */
   readonly reason: () => string;
-  /** Receives the hello of each rejected peer. */
-  readonly onCaller?: (hello: Hello) => void;
+  /** Receives the hello of each rejected peer, and returns what a joiner learns of this replica's data. */
+  readonly onCaller?: (hello: Hello) => OwnData;
 }
 
 /** A successor gets the connections of peers, while the retired identity still serves the front ends (rule D12). */
@@ -98,10 +102,15 @@ export class SharedListener {
         room.onConnection(connection);
         return connection.onFrame(frame);
       }
-      if (hello !== null) this.#init.onCaller?.(hello);
+      const data = hello && this.#init.onCaller?.(hello);
       const { code, message } = objection ?? new HearsayError('UNAVAILABLE', this.#init.reason());
-      const rejected = { kind: 'rejected', code, message } as const;
-      for (const answer of encodeFrames([rejected])) connection.send(answer);
+      const isAsked =
+        hello?.role === 'joiner' && agreedVersion(hello.protocol) >= MESSAGES['not-serving'].since;
+      const answer: Message =
+        isAsked && data
+          ? { kind: 'not-serving', message, ...data }
+          : { kind: 'rejected', code, message };
+      for (const bytes of encodeFrames([answer])) connection.send(bytes);
       connection.close({ kind: 'going-away', message });
     };
   }

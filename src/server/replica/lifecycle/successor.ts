@@ -33,7 +33,7 @@ export class Successor {
 
   get waitsFor(): string | null {
     if (this.driver !== null) return this.driver.waitsToServe;
-    return this.#joining?.waitsFor ?? this.#context.copying ?? 'its data';
+    return this.#joining?.waitsFor ?? this.#context.obstacle ?? 'its data';
   }
 
   async stop(how: 'close' | 'kill'): Promise<void> {
