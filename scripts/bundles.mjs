@@ -3,7 +3,6 @@
 import {
   chmodSync,
   copyFileSync,
-  cpSync,
   existsSync,
   readdirSync,
   readFileSync,
@@ -72,7 +71,6 @@ export const isBundled = (path) =>
 
 export async function bundleProduct({ isTemporary }) {
   const sourcemap = !isTemporary;
-  if (exists('src/engine/sqlite')) copySqliteWasm();
   if (exists('src/tools/page/view')) await bundlePage();
   await Promise.all([
     exists('lab/playground/view') && bundlePlayground(root, join(dist, PAGE), licensesOf),
@@ -90,16 +88,6 @@ async function buildCommand(isTemporary) {
   chmodSync(join(program, 'main.js'), 0o755);
   if (exists('db/movies')) await keepShippedStates();
   if (!isTemporary) await keepCompiled(program, command.files);
-}
-
-/**
- * Ships the two files that the engine needs of sqlite-wasm, with the licence at the top of the script. As a dependency,
- * that package would demand Node 22, although these files run on Node 20.
- */
-function copySqliteWasm() {
-  const source = join(root, 'node_modules/@sqlite.org/sqlite-wasm/dist');
-  for (const name of ['node.mjs', 'sqlite3.wasm'])
-    cpSync(join(source, name), join(dist, 'sqlite-wasm', name));
 }
 
 /** The page that front ends serve, for a browser: one script with all that it needs, and its looks. */
@@ -135,7 +123,7 @@ async function bundlePrograms(command, { sourcemap }) {
     target: 'node20',
     mainFields: ['module', 'main'],
     // These look for files beside their own.
-    external: ['blessed', 'classic-level', 'esbuild', 'sql.js', '#sqlite-wasm', 'pg', 'pgpass'],
+    external: ['blessed', 'classic-level', 'esbuild', 'sql.js', 'pg', 'pgpass'],
     banner: { js: REQUIRE },
     logLevel: 'warning',
     metafile: true,
@@ -165,7 +153,6 @@ async function bundleLibrary(entryPoints, place, { platform, sourcemap }) {
     sourcemap,
     platform,
     packages: 'external',
-    external: ['#sqlite-wasm'],
     ...(platform === 'browser' ? withSqlJs() : withWs()),
     plugins: [{ name: 'import-builtins', setup: importBuiltins }],
     format: 'esm',
@@ -244,7 +231,6 @@ async function keepShippedStates() {
     bundle: true,
     platform: 'node',
     packages: 'external',
-    external: ['#sqlite-wasm'],
     format: 'esm',
     target: 'node20',
   });

@@ -17,7 +17,7 @@ const REPLICA_CORE = ['interface', 'state', 'step', 'questions', 'snapshots', 'l
   .map((name) => `replica/${name}`)
   .join(' ');
 const CLIENT = 'base timestamp wire compat platform type:engine';
-const DATABASES = 'sql.js @sqlite.org #sqlite-wasm pg pgpass pg-connection-string';
+const DATABASES = 'sql.js pg pgpass pg-connection-string';
 /** A folder of the engine gets the listed lower folders. */
 const engine = (lower) => `${FORMATS} platform node zod ${lower.replace(/\w+/g, 'engine/$&')}`;
 

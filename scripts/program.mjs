@@ -16,7 +16,7 @@ import { inAscii } from './bundle-checks.mjs';
 const PLACED = /node_modules[\\/]classic-level[\\/][\w-]+\.js$/;
 
 /** Modules that import what is not in the bundle. */
-const IMPORTING = /[\\/](service-file[\\/]own-service|pages[\\/]paged-database)\.ts$/;
+const IMPORTING = /[\\/]service-file[\\/]own-service\.ts$/;
 
 /**
  * quick-main.ts calls the bundle as a function, and gives it what only a module has: a compiled script knows
@@ -67,7 +67,7 @@ export async function bundleCommand(root, folder, { sourcemap }) {
     format: 'cjs',
     mainFields: ['module', 'main'],
     // These load files that nobody foresees.
-    external: ['blessed', 'esbuild', '#sqlite-wasm', 'pg'],
+    external: ['blessed', 'esbuild', 'pg'],
     plugins: [adapt],
     define: { 'import.meta.url': 'importMetaUrl' },
     banner: { js: BEGIN },

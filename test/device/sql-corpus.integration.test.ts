@@ -20,7 +20,8 @@ import {
   startCluster,
 } from '../../src/index.js';
 import { openStore } from '../../src/offline-node.js';
-import { BUILDS, callsOf, openBuild } from '../engine/sql-bench.js';
+import { openSqlDatabase } from '../../src/engine/sqlite/sql-database.js';
+import { callsOf } from '../engine/sql-bench.js';
 import { ARGUMENTS, executablePath } from '../tools/page/browser.js';
 import { type Call, CASE_CALLS, corpusOf, errorText, localOutcomes } from './sql-corpus.js';
 
@@ -42,11 +43,9 @@ const newService = () => corpusOf({ defineService, refuse, rowsAsArrays });
 
 async function functionCalls(): Promise<Call[]> {
   const calls = new Map<string, Call>();
-  for (const build of BUILDS) {
-    const db = await openBuild(build);
-    for (const call of callsOf(db)) calls.set(`${call.name} ${call.count}`, ['call', call]);
-    db.close();
-  }
+  const db = await openSqlDatabase();
+  for (const call of callsOf(db)) calls.set(`${call.name} ${call.count}`, ['call', call]);
+  db.close();
   return [...calls.values()];
 }
 

@@ -7,7 +7,7 @@ import { asShown } from '../../src/compat/stored-errors.js';
 import { defineService, type Service } from '../../src/engine/service/define.js';
 import { fieldsOf } from '../../src/engine/contract/field-names.js';
 import { services } from '../../src/services/registry.js';
-import { openBuild } from './sql-bench.js';
+import { openSqlDatabase } from '../../src/engine/sqlite/sql-database.js';
 
 const [id, args] = [z.string(), z.object({})];
 const books = { key: { id }, columns: { title: id.default('') } };
@@ -29,7 +29,7 @@ async function complaintsOf(fields: object, earlier = fields): Promise<string> {
   const databases = [];
   try {
     const [old, service] = [library(earlier), library(fields)];
-    const [stored, db] = [await openBuild('memory'), await openBuild('memory')];
+    const [stored, db] = [await openSqlDatabase(), await openSqlDatabase()];
     databases.push(stored, db);
     old.createTables(stored);
     db.load(stored.export());

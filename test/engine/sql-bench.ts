@@ -1,17 +1,9 @@
-/** Runs SQL as the operations of a service, with its state in memory or in pages. */
+/** Runs SQL as the operations of a service. */
 
 import { z } from 'zod';
 import type { Database, StateDatabase } from '../../src/platform/ports/database.js';
 import { defineService } from '../../src/engine/service/define.js';
-import { openPagedDatabase } from '../../src/engine/sqlite/pages/paged-database.js';
 import { openSqlDatabase } from '../../src/engine/sqlite/sql-database.js';
-import { MemoryStore } from '../../lab/sim/hosts/memory-store.js';
-
-export const BUILDS = ['memory', 'pages'] as const;
-export type Build = (typeof BUILDS)[number];
-
-export const openBuild = (build: Build): Promise<StateDatabase> =>
-  build === 'memory' ? openSqlDatabase() : openPagedDatabase(new MemoryStore());
 
 /** Returns a call of each function of the database, for each number of arguments up to 3. */
 export function callsOf(db: StateDatabase): { name: string; count: number; over: string }[] {
@@ -34,7 +26,7 @@ export interface Bench {
   readonly apply: Use;
 }
 
-export async function openBench(build: Build, forced: string): Promise<Bench> {
+export async function openBench(forced: string): Promise<Bench> {
   let next: (db: Database) => null = () => null;
   const operation = { about: 'Runs the work', anonymous: true, args: z.object({}) };
   const service = defineService({
@@ -44,7 +36,7 @@ export async function openBench(build: Build, forced: string): Promise<Bench> {
     queries: { read: { ...operation, run: (db) => next(db) } },
     updates: { write: { ...operation, ordering: 'forced', apply: (db) => next(db) } },
   });
-  const db = await openBuild(build);
+  const db = await openSqlDatabase();
   service.createTables(db);
   const using =
     (call: () => unknown): Use =>

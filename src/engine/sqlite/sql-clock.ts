@@ -5,12 +5,6 @@
 
 import type { Imports } from './webassembly.js';
 
-/** The imports through which the builds read the time and the time zone. sql.js has minified names. */
-const CLOCK_IMPORTS: Readonly<Record<string, readonly string[]>> = {
-  a: ['d', 'A'],
-  env: ['emscripten_date_now', '_localtime_js'],
-};
-
 let hasRead = false;
 
 function read(): number {
@@ -18,18 +12,10 @@ function read(): number {
   return 0;
 }
 
-/** Returns the imports of either build, without its clock. */
-export function withoutClock(imports: Imports): Imports {
-  const changed = { ...imports };
-  for (const [space, names] of Object.entries(CLOCK_IMPORTS)) {
-    if (!(space in imports)) continue;
-    changed[space] = {
-      ...imports[space],
-      ...Object.fromEntries(names.map((name) => [name, read])),
-    };
-  }
-  return changed;
-}
+/** Replaces the two imports through which sql.js reads the time and the time zone, under their minified names. */
+export const withoutClock = (imports: Imports): Imports => ({
+  a: { ...imports['a'], d: read, A: read },
+});
 
 /** Call before a statement runs. */
 export function resetClockReads(): void {

@@ -1,4 +1,4 @@
-/** A connection and its statements, as each build of SQLite provides them. */
+/** A connection to SQLite, and its statements. */
 
 import type { SqlValue } from '../../platform/ports/database.js';
 import type { EditableFile } from './space/file-shrinker.js';

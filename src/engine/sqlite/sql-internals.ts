@@ -1,6 +1,6 @@
 /**
  * Bounds LIKE and GLOB through SQLite's own structures in the module's memory, because no exported function can.
- * The offsets are those of SQLite 3.54 in 32-bit WebAssembly. Both builds are pinned, and tests cover them.
+ * The offsets are those of SQLite 3.54 in 32-bit WebAssembly. sql.js is pinned, and tests cover the offsets.
  */
 
 import { assert } from '../../base/assert.js';
@@ -87,7 +87,7 @@ function positionOf(sought: Uint8Array, heap: Uint8Array, from: number): number 
   const offset = sought.indexOf(greatest);
   for (let at = from; ; at++) {
     at = heap.indexOf(greatest, at + offset) - offset;
-    assert(at >= 0, 'this build of SQLite has another layout: install the pinned dependencies');
+    assert(at >= 0, 'this version of sql.js has another layout: install the pinned dependencies');
     if (sought.every((byte, index) => heap[at + index] === byte)) return at;
   }
 }

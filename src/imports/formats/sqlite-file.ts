@@ -2,12 +2,11 @@
 
 import { isUtf8 } from 'node:buffer';
 import { type ByteSource, concatenated, rangeOf } from '../../base/byte-source.js';
-import { FatalError, HearsayError } from '../../base/errors.js';
+import { FatalError, HearsayError, thrownText } from '../../base/errors.js';
 import { orElse } from '../../base/or-else.js';
 import { quoted } from '../../engine/sql/schema.js';
 import { PAGE_BYTES } from '../../engine/sqlite/pages/page-file.js';
 import type { SqlDatabase } from '../../engine/sqlite/sql-database.js';
-import { sqliteMessage } from '../../engine/sqlite/sql-failures.js';
 import type { ExactValue } from '../../platform/ports/database.js';
 import { passing, type TableName, titleOf } from '../cells/faults.js';
 import { decoderOf } from './table-text.js';
@@ -51,7 +50,7 @@ export const unreadable = (title: string, cause: unknown): Error =>
     ? cause
     : new HearsayError(
         'INVALID',
-        `${title} cannot be read (${sqliteMessage(cause)}): check it with sqlite3, or export it again`,
+        `${title} cannot be read (${thrownText(cause)}): check it with sqlite3, or export it again`,
       );
 
 /**

@@ -99,7 +99,7 @@ function expectSqliteFile(path: string): void {
 function openFile(path: string): Promise<SqlDatabase> {
   for (const journal of SQLITE_JOURNALS.map((ending) => realpathSync(path) + ending))
     if (existsSync(journal)) expectFinished(path, journal, piecesOf(journal, 0, 1));
-  return openImage(readableImage(fileBytes(path), path)) as Promise<SqlDatabase>;
+  return openImage(readableImage(fileBytes(path), path));
 }
 
 function* rowsOf(

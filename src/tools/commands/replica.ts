@@ -67,14 +67,13 @@ export async function replicaOptions(
   // `hearsay up` has examined the file for its replicas.
   const examines = surroundings.launcher === null && isServiceFile(flags.service);
   const { environment } = surroundings;
-  const isInMemory = flags.data === null || (flags.state ?? 'memory') === 'memory';
   const build = await readerBuildOf(flags.service, service);
   return {
     ...flags,
     ...launcherOptions(surroundings),
     printsFaults: flags.service.endsWith(COMPILED_ENDING),
     service,
-    openReaders: (host) => new ReaderProcesses({ ...host, build, isInMemory, environment }),
+    openReaders: (host) => new ReaderProcesses({ ...host, build, environment }),
     sqlWarnings: examines ? await sqlWarnings(service, flags.service) : [],
     logDirectory: flags.logDirectory ?? (flags.data === null ? null : join(flags.data, 'log')),
   };

@@ -1,4 +1,4 @@
-/** Gives the convergence kit both builds of SQLite, the globals of other machines, and a way to stop endless code. */
+/** Gives the convergence kit its databases, the globals of other machines, and a way to stop endless code. */
 
 import { uptime } from 'node:process';
 import { assert } from '../../base/assert.js';
@@ -6,8 +6,6 @@ import type { StateDatabase } from '../../platform/ports/database.js';
 import type { Environment } from './convergence/variation.js';
 import type { Service } from '../../engine/service/define.js';
 import { noteFormatters } from '../../engine/environment/formatters.js';
-import type { PageStore } from '../../engine/sqlite/pages/page-file.js';
-import { openPagedDatabase } from '../../engine/sqlite/pages/paged-database.js';
 import { openSqlDatabase } from '../../engine/sqlite/sql-database.js';
 import { endsWithin, stepLimitMsOf } from './time-limit.js';
 import { withVariedGlobals } from './varied-globals.js';
@@ -15,20 +13,9 @@ import { withVariedGlobals } from './varied-globals.js';
 /** Each timeout starts a thread, so one timeout covers the steps that begin within this time. */
 const SLICE_MS = 100;
 
-/** The pages stay in the database's memory, since the kit never saves them. */
-const NO_STORE: PageStore = {
-  ...{ where: 'memory', head: null, pageCount: 0 },
-  read: () => [],
-  save: () => Promise.resolve(),
-  wait: () => {},
-  close: () => {},
-};
-
-type Builds = readonly [memory: StateDatabase, pages: StateDatabase];
-
 export class ProcessEnvironment implements Environment {
   readonly under = withVariedGlobals;
-  readonly #databases: ReadonlyMap<Service, Builds>;
+  readonly #databases: ReadonlyMap<Service, StateDatabase>;
   readonly #limitMs: number;
   #isInterrupted = false;
 
@@ -38,26 +25,21 @@ export class ProcessEnvironment implements Environment {
     limitMs = Math.max(...services.map(stepLimitMsOf)),
   ): Promise<ProcessEnvironment> {
     noteFormatters();
-    const databases = new Map<Service, Builds>();
-    for (const service of services) {
-      const options = { isInterruptible: true };
-      databases.set(service, [
-        await openSqlDatabase(options),
-        await openPagedDatabase(NO_STORE, undefined, undefined, options),
-      ]);
-    }
+    const databases = new Map<Service, StateDatabase>();
+    for (const service of services)
+      databases.set(service, await openSqlDatabase({ isInterruptible: true }));
     return new ProcessEnvironment(databases, limitMs);
   }
 
-  private constructor(databases: ReadonlyMap<Service, Builds>, limitMs: number) {
+  private constructor(databases: ReadonlyMap<Service, StateDatabase>, limitMs: number) {
     this.#databases = databases;
     this.#limitMs = limitMs;
   }
 
-  databaseFor(service: Service, isOnPages: boolean): StateDatabase {
-    const builds = this.#databases.get(service);
-    assert(builds !== undefined, `no database was opened for ${service.name}`);
-    return builds[isOnPages ? 1 : 0];
+  databaseFor(service: Service): StateDatabase {
+    const database = this.#databases.get(service);
+    assert(database !== undefined, `no database was opened for ${service.name}`);
+    return database;
   }
 
   finishes(step: () => boolean): boolean {
@@ -79,7 +61,6 @@ export class ProcessEnvironment implements Environment {
 
   /** Leaves damaged modules to the garbage collector. */
   close(): void {
-    if (!this.#isInterrupted)
-      for (const database of [...this.#databases.values()].flat()) database.close();
+    if (!this.#isInterrupted) for (const database of this.#databases.values()) database.close();
   }
 }

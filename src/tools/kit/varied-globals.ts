@@ -53,7 +53,6 @@ function warnOnce(warning: string): void {
 
 function vary(variation: Variation): Undo[] {
   switch (variation) {
-    case 'pages':
     case 'reversed':
       return [];
     case 'clock':

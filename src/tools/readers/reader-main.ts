@@ -87,13 +87,13 @@ const watchdog: Watchdog = {
   limit: (allowance, work) => thread.limit({ ...allowance, countsStorage: false }, work),
 };
 
-async function load(build: ReaderBuild, isInMemory: boolean): Promise<Service> {
+async function load(build: ReaderBuild): Promise<Service> {
   const faults = {
     add: (operation: string, error: unknown) =>
       send({ kind: 'dropped', operation, error: packThrown(error) }),
   };
   const service = withLoggedLeftovers(await loadBuild(build), sink, faults);
-  const database = await openView(new Uint8Array(), isInMemory);
+  const database = await openView(new Uint8Array(), true);
   database.all(WARM_UP);
   database.close();
   return service;
@@ -117,7 +117,7 @@ async function run(service: Service, { calls, length, isInMemory }: JobMessage):
 let loading: Promise<Service> | null = null;
 process.on('message', (message: ToReader) => {
   if ('build' in message) {
-    loading = load(message.build, message.isInMemory);
+    loading = load(message.build);
     loading.then(
       () => send({ kind: 'ready' }),
       (error: unknown) => send({ kind: 'unloadable', why: thrownText(error) }),

@@ -21,9 +21,7 @@ export const LIFELINE_FD = 4;
 
 export type JobMessage = Omit<ReaderJob, 'view'> & { readonly length: number };
 
-export type ToReader =
-  | { readonly build: ReaderBuild; readonly isInMemory: boolean }
-  | { readonly job: JobMessage };
+export type ToReader = { readonly build: ReaderBuild } | { readonly job: JobMessage };
 
 export type FromReader =
   | { readonly kind: 'ready' }

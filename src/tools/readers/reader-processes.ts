@@ -50,7 +50,6 @@ interface Reader {
 
 export interface ReaderProcessesInit extends ReadersHost {
   readonly build: ReaderBuild;
-  readonly isInMemory: boolean;
   readonly environment: Environment;
 }
 
@@ -97,7 +96,7 @@ export class ReaderProcesses implements Readers {
   }
 
   #start(): Reader | null {
-    const { build, isInMemory, environment } = this.#init;
+    const { build, environment } = this.#init;
     try {
       const replaced = replacedFileOf(build);
       if (replaced !== undefined) throw new Error(`${replaced} has changed since the start`);
@@ -107,7 +106,7 @@ export class ReaderProcesses implements Readers {
       child.on('exit', (status, signal) => this.#onLost(reader, signal ?? `exit status ${status}`));
       child.on('message', (message: FromReader) => this.#onMessage(reader, message));
       this.#servePages(reader);
-      child.send({ build, isInMemory } satisfies ToReader);
+      child.send({ build } satisfies ToReader);
       this.#readers.add(reader);
       return reader;
     } catch (error) {

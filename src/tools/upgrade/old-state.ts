@@ -1,6 +1,7 @@
 /** Opens a state with the SQLite on which its calls have run, and marks the state of a backup as converted. */
 
 import type { ByteSource } from '../../base/byte-source.js';
+import { FatalError, thrownText } from '../../base/errors.js';
 import { notedIn } from '../../engine/releases/migrations.js';
 import { editionIn, markConverted } from '../../engine/releases/unconverted-data.js';
 import { openImage, openPagedDatabase } from '../../engine/sqlite/pages/paged-database.js';
@@ -10,7 +11,7 @@ import type { StateDatabase } from '../../platform/ports/database.js';
 import { services } from '../../services/registry.js';
 import type { DiskTransfer } from '../cli/transfer.js';
 import { correctionsIn } from './advice.js';
-import type { OldEdition } from './old-statements.js';
+import { MEMORY_ONLY_FUNCTIONS, type OldEdition, PAGES_ONLY_FUNCTIONS } from './old-statements.js';
 
 /** In edition 1, a state in memory has the extension functions of sql.js. `openPages` is null for such a state. */
 export async function openOldState(
@@ -20,7 +21,20 @@ export async function openOldState(
   const database = await (openPages?.() ??
     openSqlDatabase({ hasExtensions: edition === 1, isInterruptible: true }));
   database.bindsIntegers = edition === 2;
+  if (edition === 1 && openPages !== null) database.fatalErrorFor = missingFunctionError;
   return database;
+}
+
+/** A call that has succeeded on any member must not pass for a failed call. */
+function missingFunctionError(cause: unknown): FatalError | null {
+  const [, name = ''] = /^(?:no such|unknown) function: (\w+)/.exec(thrownText(cause)) ?? [];
+  if (![...MEMORY_ONLY_FUNCTIONS, ...PAGES_ONLY_FUNCTIONS].includes(name.toLowerCase()))
+    return null;
+  return new FatalError(
+    `a stored update calls the SQL function ${name}, which this state lacks; nothing is lost: ` +
+      "change the service's file to compute the same value without that function, and try again",
+    { cause },
+  );
 }
 
 /** Returns null if the state of this service needs no conversion. */

@@ -23,10 +23,22 @@ export const GUARD_HOOKS: Readonly<Record<OldEdition, GuardHooks>> = {
   2: { Order: WithoutWrappedSources },
 };
 
-/** In edition 1, a state in memory has its own versions of these functions, or is alone in having them. */
+/** The functions that edition 1 had only in memory, or only on pages. */
+export const MEMORY_ONLY_FUNCTIONS: readonly string[] = [
+  ...'atn2 cot coth square mode stdev variance lower_quartile upper_quartile charindex'.split(' '),
+  ...'difference leftstr rightstr padc padl padr proper replicate reverse strfilter'.split(' '),
+];
+export const PAGES_ONLY_FUNCTIONS: readonly string[] = [
+  ...'median percentile percentile_cont percentile_disc sqlite_offset unknown'.split(' '),
+  ...'fts5_locale fts5_insttoken fts5_source_id rtreedepth rtreenode'.split(' '),
+];
+
+/** In edition 1, a state in memory has its own versions of these functions, or only one kind of state has them. */
 const DEPENDS_ON_STATE: ReadonlySet<string> = new Set([
   ...'acos acosh asin asinh atan atan2 atanh cos cosh sin sinh tan tanh degrees radians'.split(' '),
   ...'ceil floor sign exp log log10 power sqrt'.split(' '),
+  ...MEMORY_ONLY_FUNCTIONS,
+  ...PAGES_ONLY_FUNCTIONS,
   ...UNPORTABLE_FUNCTIONS,
 ]);
 

@@ -1,4 +1,4 @@
-/** Migrations are judged by what their statements do, in any spelling and in both builds of SQLite. */
+/** Migrations are judged by what their statements do, in any spelling, in memory and on pages. */
 
 import { expect } from 'chai';
 import { z } from 'zod';

@@ -1,4 +1,4 @@
-/** Undoing one unit of work in a transaction that many share, on both builds of SQLite. */
+/** Undoing one unit of work in a transaction that many share, in memory and on pages. */
 
 import { expect } from 'chai';
 import fc from 'fast-check';
@@ -8,7 +8,7 @@ import { openPagedDatabase } from '../../../src/engine/sqlite/pages/paged-databa
 import { openSqlDatabase } from '../../../src/engine/sqlite/sql-database.js';
 import { MemoryStore } from '../../../lab/sim/hosts/memory-store.js';
 
-const BUILDS = {
+const PLACES = {
   'in memory': openSqlDatabase,
   'on pages': () => openPagedDatabase(new MemoryStore()),
 };
@@ -27,8 +27,8 @@ const units = fc.array(
   }),
 );
 
-for (const [build, open] of Object.entries(BUILDS)) {
-  describe(`atomically, ${build}`, () => {
+for (const [place, open] of Object.entries(PLACES)) {
+  describe(`atomically, ${place}`, () => {
     let db: StateDatabase;
     beforeEach(async () => {
       db = await open();
@@ -94,7 +94,7 @@ for (const [build, open] of Object.entries(BUILDS)) {
       });
     });
 
-    it('words a mistake as the other build does', () => {
+    it('names the statement of a mistake', () => {
       expect(() => db.get('SELECT x FROM item')).to.throw(
         /^no such column: x, in SQL: SELECT x FROM item$/,
       );

@@ -32,7 +32,7 @@ describe('a copy of a database', () => {
     ['in memory', () => openSqlDatabase({ isInterruptible: true })],
     ['on pages', () => openPagedDatabase(new MemoryStore())],
   ] as const) {
-    it(`has the build and settings of its original, and none of its later writes (${where})`, async () => {
+    it(`has the settings of its original, and none of its later writes (${where})`, async () => {
       const db = filled(await open());
       const copy = db.copy();
       write(db, 'DELETE FROM shops WHERE id = 1');

@@ -104,14 +104,14 @@ describe('the watchdog', () => {
     expect(() => limited(BRIEF, () => JSON.parse('{'))).to.throw(SyntaxError);
   });
 
-  const BUILDS = {
+  const PLACES = {
     'in memory': () => openSqlDatabase({ isInterruptible: true }),
     'on pages': () =>
       openPagedDatabase(new MemoryStore(), undefined, undefined, { isInterruptible: true }),
   };
 
-  for (const [build, open] of Object.entries(BUILDS)) {
-    describe(`with a database ${build}`, () => {
+  for (const [place, open] of Object.entries(PLACES)) {
+    describe(`with a database ${place}`, () => {
       let db: StateDatabase;
       const insert = (id: number) => db.run('INSERT INTO item VALUES (?, NULL, NULL)', [id]);
       const ids = () => db.all<{ id: number }>('SELECT id FROM item').map(({ id }) => id);

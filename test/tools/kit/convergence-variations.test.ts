@@ -174,7 +174,7 @@ describe('checkConvergence, on what differs between replicas', function () {
     it(`names an endless ${stage}`, async () => {
       const [service, RealDate] = [till(update), Date];
       const environment = await ProcessEnvironment.open([service], 400);
-      const database = environment.databaseFor(service, false);
+      const database = environment.databaseFor(service);
       expect(() =>
         convergenceProperty(service, {
           ...workload(),

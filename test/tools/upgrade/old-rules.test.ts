@@ -3,7 +3,10 @@
 import { expect } from 'chai';
 import { expressionBuilder } from 'kysely';
 import { z } from 'zod';
+import { MemoryStore } from '../../../lab/sim/hosts/memory-store.js';
+import { FatalError } from '../../../src/base/errors.js';
 import { defineService } from '../../../src/engine/service/define.js';
+import { openPagedDatabase } from '../../../src/engine/sqlite/pages/paged-database.js';
 import { withKysely } from '../../../src/kysely.js';
 import type { Database } from '../../../src/platform/ports/database.js';
 import { loadOldService } from '../../../src/tools/upgrade/old-service.js';
@@ -70,6 +73,16 @@ describe('a call of edition 1, of edition 2, and of today', () => {
 
   it('takes a logarithm', async () => {
     expect(await valuesOf('SELECT log(100)')).to.deep.equal([Math.log(100), 2, 2]);
+  });
+
+  it('stops the upgrade on pages if it lacks a function of edition 1, even if it catches the error', async () => {
+    for (const name of ['REVERSE', 'median']) {
+      const db = await openOldState(1, () => openPagedDatabase(new MemoryStore()));
+      const call = () => db.get(`SELECT ${name}(1)`);
+      expect(() => db.atomically(() => db.get('SELECT typo(1)'))).to.throw(/^no such function/);
+      expect(() => db.atomically(() => expect(call).to.throw())).to.throw(FatalError, name);
+      db.close();
+    }
   });
 
   it('selects the first of several rows', async () => {

@@ -17,7 +17,7 @@ export class MemoryPages implements ViewedPages {
   /** Moves the open views to another file with the same content. */
   continueOn(file: EditableFile): void {
     this.#file = file;
-    file.onChange?.((start, end) => {
+    file.onChange((start, end) => {
       for (const preserve of this.beforeChange)
         for (let number = Math.floor(start / PAGE_BYTES); number * PAGE_BYTES < end; number++)
           preserve(number);

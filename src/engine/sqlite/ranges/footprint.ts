@@ -40,9 +40,6 @@ export interface Footprint {
 /** A longer program would take too long to analyse. */
 const INSTRUCTIONS_MAX = 5000;
 
-/** The build for pages has this flag on an Insert that writes nothing. */
-const ONLY_CALLS_HOOK = 0x40;
-
 export function footprintOf(reader: SideReader, layouts: Layouts, sql: string): Footprint {
   // The statement guard runs EXPLAIN itself, in the middle of a query.
   const rows = /^\s*EXPLAIN\b/i.test(sql) ? [] : reader.once(`EXPLAIN ${sql}`);
@@ -173,9 +170,8 @@ class ProgramAnalysis {
     const { cursors } = this;
     found.reads.push(...this.#accesses.values());
     for (const [at, step] of cursors.program.entries()) {
-      const { opcode, p1, p5 } = step;
+      const { opcode, p1 } = step;
       if (opcode === 'Clear') found.addWholeTables([step], treeAt);
-      if (opcode === 'Insert' && p5 & ONLY_CALLS_HOOK) continue;
       const isInsert = INSERTS.test(opcode);
       const tree = (isInsert || opcode.endsWith('Delete')) && cursors.treeOf(p1, at);
       // An index changes only with its table.

@@ -24,8 +24,8 @@ export interface EditableFile extends ByteSource {
   /** Overwrites whole pages. */
   write(offset: number, bytes: Uint8Array): void;
   truncate(length: number): void;
-  /** Sets the function that is called before a range changes. Only the file of sql.js needs it. */
-  onChange?(listener: (start: number, end: number) => void): void;
+  /** Sets the function that is called before a range changes. */
+  onChange(listener: (start: number, end: number) => void): void;
 }
 
 /** A step cuts off this many times the pages that it may read. */

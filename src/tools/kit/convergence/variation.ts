@@ -5,7 +5,6 @@ import type { Service } from '../../../engine/service/define.js';
 
 /** Each variation, as a counterexample names it. */
 export const VARIATIONS = {
-  pages: 'on the SQLite build for disk and PostgreSQL',
   reversed: 'when SQLite returns unordered rows in reverse',
   clock: 'at a later time',
   west: 'in the time zone UTC-12',
@@ -23,12 +22,12 @@ export type Variation = keyof typeof VARIATIONS;
 
 /** Checks and promises are queries, which may read the clock and the locale. So they do not run under these variations. */
 export const changesGlobals = (variations: readonly Variation[]): boolean =>
-  variations.some((variation) => variation !== 'pages' && variation !== 'reversed');
+  variations.some((variation) => variation !== 'reversed');
 
 /** What the variations need from the process. */
 export interface Environment {
-  /** Returns a scratch database in either build of SQLite. */
-  databaseFor(service: Service, isOnPages: boolean): StateDatabase;
+  /** Returns a scratch database for the service. */
+  databaseFor(service: Service): StateDatabase;
   /** Runs `work` with the globals that the variations change. */
   under<Result>(variations: readonly Variation[], work: () => Result): Result;
   /**
