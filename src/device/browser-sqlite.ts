@@ -2,7 +2,7 @@
 
 import initSqlJs from 'sql.js';
 import { thrownText } from '../base/errors.js';
-import { type SqlJs, startSqlJs } from '../engine/sqlite/sql-js.js';
+import { type SqlJs, startSqlJs, withCollations } from '../engine/sqlite/sql-js.js';
 import { wasm } from '../engine/sqlite/webassembly.js';
 import { fromBase64 } from './storage/row-entries.js';
 import { downloadSqlite } from './sqlite-download.js';
@@ -18,7 +18,7 @@ export const loadSqliteFrom = async (url: string | URL): Promise<SqlJs> =>
 
 async function start(bytes: Uint8Array): Promise<SqlJs> {
   if (wasm === undefined) throw new Error('SQLite cannot start, because WebAssembly is turned off');
-  const module = await wasm.compile(bytes).catch((cause: unknown) => {
+  const module = await wasm.compile(withCollations(bytes)).catch((cause: unknown) => {
     const remedy = "a Content-Security-Policy must allow 'wasm-unsafe-eval'";
     throw new Error(`SQLite cannot start (${remedy}): ${thrownText(cause)}`, { cause });
   });

@@ -3,9 +3,11 @@
 import { digestOf } from '../base/digest.js';
 import type { ScopeLayout } from '../base/rows/rows-query.js';
 import { KINDS } from '../engine/merged/column-kinds.js';
+import { datetimeTablesOf } from '../engine/merged/datetime-columns.js';
 import type { Scope, ScopeTable } from '../engine/merged/scope.js';
-import { listOf } from '../engine/merged/stored-layout.js';
+import { indexesOf, listOf } from '../engine/merged/stored-layout.js';
 import type { MergedTable } from '../engine/merged/table.js';
+import type { DatetimeTable } from '../engine/sql/datetimes.js';
 
 /** Keeps the values for which the page has no column or table, because another build may need them. */
 export const UNKNOWN_VALUES = 'hearsay_unknown';
@@ -18,6 +20,8 @@ export interface ImageSchema {
 
 export class GroupSchema {
   readonly tables = new Map<string, MergedTable>();
+  /** Without the columns of the scopes, which name the held rows by their text. */
+  readonly datetimeTables: DatetimeTable[] = [];
   readonly sql: string;
   /** An `ImageSchema` as JSON. */
   readonly text: string;
@@ -30,6 +34,7 @@ export class GroupSchema {
     for (const { by, tables } of [...narrowestFirst(held), ...narrowestFirst(unheld)])
       for (const scoped of tables.filter(({ table }) => !this.tables.has(table.name))) {
         this.tables.set(scoped.table.name, scoped.table);
+        this.datetimeTables.push(...datetimeTablesOf([scoped.table], by));
         statements.push(...statementsOf(scoped, by));
       }
     this.sql = statements.join(';\n');
@@ -46,16 +51,13 @@ const narrowestFirst = (scopes: readonly Scope[]): Scope[] =>
  * is NOT NULL, because another version may allow null or lack the column.
  */
 function statementsOf({ table, layout }: ScopeTable, by: readonly string[]): string[] {
-  const { name, columns, indexes } = table.description;
+  const { name, columns } = table.description;
   const declarations = [
     ...columns.map((column) => `"${column.name}" ${KINDS[column.kind].typeOnDevice(column.type)}`),
     `PRIMARY KEY (${listOf(Object.keys(layout.key))})`,
   ];
   return [
     `CREATE TABLE "${name}" (${declarations.join(', ')}) WITHOUT ROWID`,
-    ...indexes.map(
-      (index, n) =>
-        `CREATE INDEX hearsay_${name}_${n} ON "${name}" (${listOf([...new Set([...by, ...index])])})`,
-    ),
+    ...indexesOf(table.description, by),
   ];
 }

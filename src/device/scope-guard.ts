@@ -3,6 +3,7 @@
 import { thrownText } from '../base/errors.js';
 import { rowsAsArrays } from '../engine/sql/rows-as-arrays.js';
 import { StatementGuard, STATEMENTS_MAX } from '../engine/guard/statement-guard.js';
+import { LocalQueries } from '../engine/sql/tied-rows.js';
 import { type Footprint, footprintOf } from '../engine/sqlite/ranges/footprint.js';
 import { Layouts } from '../engine/sqlite/ranges/layouts.js';
 import type { Database, SqlRow, SqlValue } from '../platform/ports/database.js';
@@ -15,11 +16,16 @@ import { isHeld } from './held-access.js';
 export interface ScopedQuery {
   readonly service: string;
   readonly operation: string;
+  /** The operation is a forced update, whose statements run as in the primary's trial. */
+  readonly isUpdate?: true;
   readonly group: Group;
 }
 
 interface Analyses {
   readonly guard: StatementGuard;
+  /** The queries that have run so far. */
+  readonly queries: Set<string>;
+  /** By the text that runs. */
   readonly footprints: Map<string, Footprint>;
 }
 
@@ -30,9 +36,13 @@ const analyses = new WeakMap<GroupSchema, Analyses>();
 function analysesOf({ service, group: { schema } }: ScopedQuery): Analyses {
   const known = analyses.get(schema);
   if (known !== undefined && known.footprints.size < STATEMENTS_MAX) return known;
+  const queries = new Set<string>();
   const tables = new Map(Array.from(schema.tables.keys(), (table) => [table, 'causal'] as const));
-  const guard = new StatementGuard(service, tables, new Map());
-  const fresh: Analyses = { guard, footprints: new Map() };
+  const guard = new StatementGuard(service, tables, new Map(), {
+    datetimeTables: schema.datetimeTables,
+    localQueries: new LocalQueries(queries, schema.tables),
+  });
+  const fresh: Analyses = { guard, queries, footprints: new Map() };
   analyses.set(schema, fresh);
   return fresh;
 }
@@ -57,7 +67,7 @@ export class ScopeGuard implements Database {
   }
 
   get<Row = SqlRow>(sql: string, params: readonly SqlValue[] = []): Row | undefined {
-    return this.#admit(sql, params).get<Row>(sql, params);
+    return this.#admit(sql, params, true).get<Row>(sql, params);
   }
 
   arrays(sql: string, params: readonly SqlValue[]): SqlValue[][] {
@@ -77,19 +87,21 @@ export class ScopeGuard implements Database {
   }
 
   /** Checks a statement, and returns the database that runs it. */
-  #admit(sql: string, params: readonly SqlValue[]): Required<Database> {
-    const { operation } = this.#query;
-    const { guard, footprints } = analysesOf(this.#query);
+  #admit(sql: string, params: readonly SqlValue[], isFirstOnly = false): Required<Database> {
+    const { operation, isUpdate } = this.#query;
+    const { guard, queries, footprints } = analysesOf(this.#query);
+    if (!isUpdate) queries.add(operation);
+    let running: string;
     try {
-      guard.checkRead(this.#db, operation, sql, params);
+      running = guard.checkRead(this.#db, operation, sql, params, isFirstOnly);
     } catch (error) {
       const [, table] = /^no such table: (\S+),/.exec(thrownText(error)) ?? [];
       if (table === undefined) throw error;
       this.#rejectTable(table);
     }
     const { reader } = this.#db;
-    const footprint = footprints.get(sql) ?? footprintOf(reader, new Layouts(reader), sql);
-    footprints.set(sql, footprint);
+    const footprint = footprints.get(running) ?? footprintOf(reader, new Layouts(reader), running);
+    footprints.set(running, footprint);
     this.#expectInScope(footprint, sql, params);
     return guard.open(this.#db, 'read', operation);
   }

@@ -51,6 +51,7 @@ const STATEMENTS = [
   'SELECT floor(100 * 19.995) / 100 AS price, log(100) AS log',
   "SELECT median(column1) AS median, stdev(column1) AS stdev, reverse('ab') AS reverse FROM (VALUES (1), (3), (5))",
   `SELECT id, text, hex(text), price, typeof(price), time / 1000, flag, tags ${OWN} ORDER BY id`,
+  `SELECT id ${OWN} AND seen > '2026-02-03T09:30:00+01:00' ORDER BY seen`,
   `SELECT sum(price), avg(time), group_concat(id ORDER BY id DESC) ${OWN}`,
   `SELECT id, rank() OVER (ORDER BY flag) ${OWN} ORDER BY price, id LIMIT 3`,
   "SELECT value FROM items, json_each(tags) WHERE shop = 's' ORDER BY items.id, key",
@@ -128,6 +129,7 @@ export const corpusOf = (used: Package): hearsay.Service =>
           text: z.string(),
           price: z.number().nullable(),
           time: z.int(),
+          seen: z.iso.datetime({ offset: true }),
           flag: z.boolean(),
           tags: z.array(z.string()),
         },
@@ -144,6 +146,7 @@ export const corpusOf = (used: Package): hearsay.Service =>
           text,
           price,
           time: 2 ** 40 + id,
+          seen: `2026-02-03T12:00:00+0${id % 6}:00`,
           flag: id > 2,
           tags: [text],
         });

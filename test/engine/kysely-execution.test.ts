@@ -522,6 +522,26 @@ describe('the rows of typed statements', () => {
     expect(rowsOf(kysely.selectFrom(withArrow).select('v'))).to.deep.equal([{ v: ['York'] }]);
   });
 
+  it('read 0 and 1 of such a part through a subquery, but fail for a boolean', () => {
+    const own = (pathOf('card', '->>', ['own']) as unknown as ReturnType<typeof sql>).as('v');
+    const inner = first.select(own);
+    const statements = [
+      kysely.selectFrom(inner.as('inner')).select('v'),
+      kysely
+        .with('common', () => inner)
+        .selectFrom('common')
+        .selectAll(),
+      first.select(eb.fn.coalesce(own.expression, sql.lit(7)).as('v')),
+    ];
+    for (const value of [0, 1, true, false]) {
+      db.run(`UPDATE people SET card = json_set(card, '$.own', json(?))`, [String(value)]);
+      for (const statement of statements)
+        if (typeof value === 'number') expect(rowsOf(statement)).to.deep.equal([{ v: value }]);
+        else expect(() => rowsOf(statement)).to.throw('may hold a boolean as 0 or 1');
+    }
+    expect(warnings).to.deep.equal([]);
+  });
+
   it('take an INTEGER or TEXT column as the fallback of a boolean or a list', () => {
     db.run('DELETE FROM options');
     db.run(`INSERT INTO options (id, word) VALUES (1, '["a"]')`);

@@ -174,7 +174,7 @@ describe('ordinary code', () => {
     expect(warnings.join()).to.contain('in own.write, $2 gets parameter 1');
   });
 
-  it('warns when half an emoji is stored', () => {
+  it('warns when a logged call stores half an emoji', () => {
     write((db) => db.run('UPDATE posts SET audience = ?', [HALF]));
     expect(database.get('SELECT hex(audience) AS bytes FROM posts')).to.deep.equal({
       bytes: 'EDA0BC',

@@ -1,14 +1,16 @@
 import { expect } from 'chai';
+import { mock } from 'node:test';
 import { z } from 'zod';
 import { defineService } from '../../src/engine/service/define.js';
-import { openSqlDatabase } from '../../src/engine/sqlite/sql-database.js';
+import { openSqlDatabase, type SqlDatabase } from '../../src/engine/sqlite/sql-database.js';
 import { checkConvergence } from '../../src/tools/kit/check-convergence.js';
 
 const OWN = "FROM issues WHERE ws = 'w'";
 const JOINED =
   "FROM issues i LEFT JOIN notes AS n ON n.ws = i.ws AND n.issue = i.id WHERE i.ws = 'w'";
 
-const TIED = [
+/** Further sort keys decide these ties. */
+const SORTED = [
   `SELECT id ${OWN} ORDER BY title LIMIT 5`,
   `SELECT * ${OWN} LIMIT 5`,
   `SELECT id ${OWN} AND id >= 'a' ORDER BY length(id) LIMIT 5`,
@@ -25,6 +27,9 @@ const TIED = [
   `SELECT id, title ${OWN} AND id = 'a' UNION ALL SELECT id, issue FROM notes ORDER BY title LIMIT 2`,
   `SELECT id, title ${OWN} UNION SELECT id, upper(title) ${OWN} ORDER BY id LIMIT 2`,
   `SELECT j.value FROM issues i, json_each(i.title) j WHERE ws = 'w' ORDER BY i.id LIMIT 1`,
+];
+
+const TIED = [
   `SELECT id FROM (SELECT id, row_number() OVER (ORDER BY title) AS n ${OWN}) WHERE n <= 3`,
   `SELECT id, lag(title) OVER w ${OWN} WINDOW w AS (PARTITION BY ws ORDER BY title)`,
   `SELECT id, count(*) OVER (ORDER BY title ROWS 1 PRECEDING) ${OWN}`,
@@ -63,7 +68,7 @@ const service = defineService({
   name: 'ties',
   version: 1,
   tables: {
-    issues: { key: { ws: text, id: text }, columns: { title: text } },
+    issues: { key: { ws: text, id: text }, columns: { title: text }, indexes: [['ws', 'title']] },
     notes: { key: { ws: text, issue: text, id: text } },
   },
   scopes: {
@@ -75,9 +80,9 @@ const service = defineService({
     },
   },
   queries: {
-    all: { about, args, run: (db, { sql }) => db.all(sql).length },
-    first: { about, args, run: (db, { sql }) => db.get(sql) !== undefined },
-    remote: { about, args, run: (db, { sql }) => db.all(sql).length },
+    all: { about, args, run: (db, { sql }) => db.all(sql) },
+    first: { about, args, run: (db, { sql }) => db.get(sql) ?? null },
+    remote: { about, args, run: (db, { sql }) => db.all(sql) },
   },
   updates: {
     add: {
@@ -90,24 +95,57 @@ const service = defineService({
 });
 
 describe('a local query that selects among tied rows', () => {
-  it('gets a warning, unless the tied rows are alike', async () => {
-    const db = await openSqlDatabase();
+  let db: SqlDatabase;
+  beforeEach(async () => {
+    db = await openSqlDatabase();
     service.createTables(db);
-    const warns = (operation: string, sql: string): boolean => {
-      const warnings: string[] = [];
-      Object.assign(db, { onMistake: (warning: string) => warnings.push(warning) });
-      service.query(db, operation, { ws: 'w', sql }, 'ann');
-      return warnings.some((warning) => warning.includes('rows may tie'));
-    };
-    expect([...TIED, ...UNTIED].filter((sql) => warns('all', sql))).to.deep.equal(TIED);
-    expect(UNTIED.filter((sql) => warns('first', sql))).to.deep.equal(UNTIED.slice(0, 1));
-    expect(TIED.filter((sql) => warns('remote', sql))).to.deep.equal([]);
-    db.close();
+    db.exec(`INSERT INTO issues VALUES ('w', 'a', '[2]'), ('w', 'b', '[1]'), ('w', 'c', '[1]'), ('w', 'D', '[1]'),
+        ('w', 'd', '[2]'), ('w', 'e', '[1]'), ('w', 'f', '[1]'), ('w', 'g', '[1]');
+      INSERT INTO notes VALUES ('w', 'a', 'x'), ('w', 'a', 'y'), ('w', 'b', 'z')`);
+  });
+  afterEach(() => db.close());
+
+  const ask = (operation: string, sql: string) =>
+    service.query(db, operation, { ws: 'w', sql }, 'ann');
+
+  it('gets the same rows from any index', () => {
+    const answers = (operation: string, statements: string[]) =>
+      statements.map((sql) => ask(operation, sql));
+    const local = () => [
+      answers('all', [...SORTED, `SELECT id ${OWN} ORDER BY title`]),
+      answers('first', [...SORTED, `SELECT id ${OWN}`]),
+    ];
+    const [before, remote] = [local(), answers('remote', SORTED)];
+    db.exec(`DROP INDEX hearsay_issues_0; CREATE INDEX other ON issues (ws, title, id DESC);
+      PRAGMA reverse_unordered_selects = ON`);
+    expect(local()).to.deep.equal(before);
+    expect(answers('remote', SORTED)).to.not.deep.equal(remote);
+  });
+
+  it('keeps the order of a statement that asks for none', () => {
+    const sql = `SELECT title, id FROM (SELECT * ${OWN} ORDER BY id DESC LIMIT 3)`;
+    expect(ask('all', sql)).to.deep.equal(ask('remote', sql));
+  });
+
+  it('gets no further sort keys if the tied rows are alike, so it still sorts by its index', () => {
+    const ran = mock.method(db, 'all');
+    for (const sql of UNTIED.slice(1)) {
+      ask('all', sql);
+      expect(ran.mock.calls.at(-1)?.arguments[0]).to.equal(sql);
+    }
+  });
+
+  it('fails if the tie is in a window or a group, unless the tied rows are alike', () => {
+    for (const sql of TIED) {
+      expect(() => ask('all', sql), sql).to.throw('rows may tie');
+      ask('remote', sql);
+    }
+    for (const sql of UNTIED) ask('all', sql);
   });
 
   it('is named by the kit', async () => {
     const makeUpdate = () => ({ user: 'ann', operation: 'add', args: { ws: 'w' } });
     const { warnings } = await checkConvergence(service, { makeUpdate, histories: 1 });
-    expect(warnings?.[0]).to.match(/^in ties.all, rows may tie.* end ORDER BY with the key/);
+    expect(warnings?.[0]).to.match(/^in ties.all, rows may tie.* ORDER BY with the key/);
   });
 });

@@ -6,7 +6,7 @@ import { type AnySchema, definitionOf, knownPartsOf, placeAfter } from './schema
 
 /** The types that JSON lacks, each with the schema to write instead. */
 const REPLACEMENTS: Readonly<Record<string, string>> = {
-  date: 'z.iso.datetime({ precision: 3 }), or z.int() for milliseconds',
+  date: 'z.iso.datetime(), or z.int() for milliseconds',
   bigint: 'z.int(), or z.string() for more digits',
   set: 'z.array(…)',
   map: 'z.record(…)',
@@ -14,7 +14,7 @@ const REPLACEMENTS: Readonly<Record<string, string>> = {
   nan: 'z.null()',
   symbol: 'z.string()',
   function: 'a schema of data',
-  Date: 'z.iso.datetime({ precision: 3 }), or z.int() for milliseconds',
+  Date: 'z.iso.datetime(), or z.int() for milliseconds',
   Uint8Array: 'z.base64()',
   Buffer: 'z.base64()',
   URL: 'z.url()',

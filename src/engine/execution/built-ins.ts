@@ -65,7 +65,7 @@ const TABLE: Record<string, Rights & Handler> = {
   [SQL.name]: {
     ...{ kind: 'query', caller: 'operator', description: SQL },
     answer({ service, database }, { args }) {
-      const answer = answerSql(database, service.visibleStatements, args, service.declaredTypeOf);
+      const answer = answerSql(database, service.visibleStatements, args, service);
       const references = answer.types && service.recording.references.map(describeReference);
       return references?.length ? { ...answer, references } : answer;
     },

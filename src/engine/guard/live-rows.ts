@@ -4,7 +4,14 @@
  */
 
 import { quoted } from '../sql/schema.js';
-import { commonTableAt, hasWord, nameOf, type Piece, piecesOf } from '../sql/syntax.js';
+import {
+  commonTableAt,
+  hasWord,
+  nameOf,
+  type Piece,
+  piecesOf,
+  prependCommonTables,
+} from '../sql/syntax.js';
 
 /** A statement of the visible state that reads one table. */
 interface Selection {
@@ -50,18 +57,13 @@ export class LiveRows {
   /** Returns a statement that reads only live rows. `sql` must begin with its first keyword. */
   restrict(sql: string): string {
     const pieces = piecesOf(sql);
-    const [first, second] = pieces;
-    const hasWith = first?.word === 'with';
+    const hasWith = pieces[0]?.word === 'with';
     const ownNames = pieces.filter((_, at) => hasWith && commonTableAt(pieces, at)).map(nameOf);
     const lowerCase = sql.toLowerCase();
     const shadows = [...this.#shadows]
       .filter(([table]) => lowerCase.includes(table) && !ownNames.includes(table))
-      .map(([, expression]) => expression)
-      .join(', ');
-    if (shadows === '') return sql;
-    if (!hasWith) return `WITH ${shadows} ${sql}`;
-    const { end } = second?.word === 'recursive' ? second : first;
-    return `${sql.slice(0, end)} ${shadows}, ${sql.slice(end)}`;
+      .map(([, expression]) => expression);
+    return prependCommonTables(sql, shadows);
   }
 }
 

@@ -11,6 +11,7 @@ import { LIMITS } from '../../base/limits.js';
 import { type SqlAnswer, type SqlCell, STATEMENT_MS, statementMsOf } from '../../base/sql-query.js';
 import type { ExactValue, StateDatabase } from '../../platform/ports/database.js';
 import { show } from '../../base/text/phrases.js';
+import { comparingInstants, type DatetimeTable } from '../sql/datetimes.js';
 import { TABLE_FUNCTIONS, UNPORTABLE_FUNCTIONS, UNSETTLED_FUNCTIONS } from '../sql/functions.js';
 import { LiveRows } from './live-rows.js';
 import { quotedTextIn } from '../sql/mistakes.js';
@@ -38,6 +39,12 @@ const PLAN = 'EXPLAIN QUERY PLAN';
 
 type TypeOf = (table: string, column: string) => string | undefined;
 
+/** What a service knows of its declared tables. */
+interface Declarations {
+  readonly declaredTypeOf?: TypeOf;
+  readonly datetimeTables?: readonly DatetimeTable[];
+}
+
 const UTF8 = new TextEncoder();
 
 const invalid = (message: string): HearsayError => new HearsayError('INVALID', message);
@@ -47,7 +54,7 @@ export function answerSql(
   db: StateDatabase,
   visibleState: readonly string[],
   args: Readonly<Record<string, unknown>>,
-  declaredTypeOf?: TypeOf,
+  { declaredTypeOf, datetimeTables = [] }: Declarations = {},
 ): SqlAnswer {
   const { sql, queryMs, onlyRewrite, ...others } = args;
   if (Object.keys(others).length > 0 || !(sql === undefined || typeof sql === 'string'))
@@ -62,7 +69,9 @@ export function answerSql(
 
   const { written, wantsPlan } = soleStatementIn(sql, tables);
   const live = new LiveRows(visibleState, tables);
-  const statement = live.restrict(written);
+  const statement = live.restrict(
+    withHint(() => comparingInstants(db, written, [], datetimeTables), ownWording),
+  );
   const program: Instruction[] = [];
   withHint(
     () => db.scan(`EXPLAIN ${statement}`, (row) => program.push(instructionOf(row)) > 0),

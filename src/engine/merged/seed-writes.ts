@@ -4,7 +4,7 @@ import { counted } from '../../base/text/phrases.js';
 import type { Database } from '../../platform/ports/database.js';
 import type { MergedTable } from './table.js';
 import type { MergedTables } from './tables.js';
-import { describeDuplicates, isDuplicate, mayDuplicate } from './unique.js';
+import { describeDuplicates, isDuplicate, mayDuplicate, uniqueListOf } from './unique.js';
 import type { MergedWrite } from './write.js';
 import type { ObservingSchedule } from './write-schedule.js';
 
@@ -69,7 +69,7 @@ export class SeedWrites implements ObservingSchedule {
       yield* this.#describe(table, 'put');
       yield* this.#describe(table, 'edit');
       for (const columns of table.unique) {
-        const duplicates = describeDuplicates(this.#db, { table: table.name, columns });
+        const duplicates = describeDuplicates(this.#db, uniqueListOf(table, columns));
         if (duplicates === null) continue;
         const examples = (tallies?.get(columns)?.examples ?? []).filter(({ key }) =>
           isDuplicate(this.#db, table, columns, key),

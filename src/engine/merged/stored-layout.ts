@@ -1,6 +1,7 @@
-/** Derives the SQL that stores a described table. Hashes of schemas cover this text, so it must never change. */
+/** Derives the SQL that stores a described table. Hashes of schemas cover the text of CREATE TABLE, so it must never change. */
 
 import type { SqlValue } from '../../platform/ports/database.js';
+import { collatedListOf, datetimesOf } from './datetime-columns.js';
 import { type ColumnDescription, keyColumnsOf, type TableDescription } from './description.js';
 
 /** The name of the primary key, which marks a table as merged in stored data. */
@@ -59,11 +60,28 @@ export function layoutOf(table: TableDescription, lacking: readonly string[] = [
   return `(${declarations.filter((each) => !lacking.includes(each)).join(', ')}) WITHOUT ROWID`;
 }
 
+/** Returns the statements that create the table's indexes. On a device, each index begins with the columns `by`, as text. */
+export function indexesOf(table: TableDescription, by: readonly string[] = []): string[] {
+  const datetimes = datetimesOf(table).filter((name) => !by.includes(name));
+  const hasDatetime = (names: readonly string[]): boolean =>
+    names.some((name) => datetimes.includes(name));
+  const key = keyColumnsOf(table).map(({ name }) => name);
+  const withBy = (names: readonly string[]): string[] => [...new Set([...by, ...names])];
+  const lists = [
+    // The table itself is sorted by the key's text.
+    ...[...table.indexes, ...[key].filter(hasDatetime)].map((names) =>
+      collatedListOf(withBy(names), datetimes),
+    ),
+    // A reference repeats the text of its parent's key.
+    ...table.references
+      .filter(({ columns }) => hasDatetime(columns))
+      .map(({ columns }) => listOf(withBy(columns))),
+  ];
+  return lists.map(
+    (list, n) => `CREATE INDEX hearsay_${table.name}_${n} ON "${table.name}" (${list})`,
+  );
+}
+
 /** Returns the statements that create the table and its indexes. */
 export const schemaOf = (table: TableDescription): string =>
-  [
-    `CREATE TABLE "${table.name}" ${layoutOf(table)}`,
-    ...table.indexes.map(
-      (index, n) => `CREATE INDEX hearsay_${table.name}_${n} ON "${table.name}" (${listOf(index)})`,
-    ),
-  ].join(';\n');
+  [`CREATE TABLE "${table.name}" ${layoutOf(table)}`, ...indexesOf(table)].join(';\n');

@@ -5,7 +5,7 @@
 
 import type { ArgumentIssue } from '../../base/errors.js';
 import type { Database, SqlValue } from '../../platform/ports/database.js';
-import { isSameInstant, prefixesOf, variationOf } from './instants.js';
+import { collatedListOf, collationOf, datetimesOf } from './datetime-columns.js';
 import { listOf } from './stored-layout.js';
 import type { MergedTable, RowKey } from './table.js';
 import type { MergedWrite } from './write.js';
@@ -13,7 +13,15 @@ import type { MergedWrite } from './write.js';
 export interface UniqueList {
   readonly table: string;
   readonly columns: readonly string[];
+  /** The table's columns that compare by their instant. @default [] */
+  readonly datetimes?: readonly string[];
 }
+
+export const uniqueListOf = (table: MergedTable, columns: readonly string[]): UniqueList => ({
+  table: table.name,
+  columns,
+  datetimes: datetimesOf(table.description),
+});
 
 /**
  * Returns the first list whose values a write has repeated. All writes must have run. An older duplicate stays editable in
@@ -28,7 +36,7 @@ export function duplicateAfter(
     const { table, key } = write;
     for (const columns of table.unique.filter((list) => setsAnyOf(write, list)))
       if (isDuplicate(db, table, columns, key, scopeLength(table.name)))
-        return { table: table.name, columns };
+        return uniqueListOf(table, columns);
   }
   return null;
 }
@@ -42,44 +50,16 @@ export function isDuplicate(
   scopeLength = 0,
 ): boolean {
   const keys = table.key.map((column) => column.name);
-  const times = columns.flatMap((name) => {
-    const column = [...table.key, ...table.columns].find((each) => each.name === name);
-    const variation = column && variationOf(column);
-    return variation ? { name, variation } : [];
-  });
-  const names = times.map(({ name }) => name);
-  const ownRow = keys.map((column) => `own."${column}" = ?`).join(' AND ');
-  const isEqual = (column: string): string => `other."${column}" = own."${column}"`;
-  const terms = [ownRow, ...keys.slice(0, scopeLength).map(isEqual)];
-  const [own, other] = [`"${table.name}" own`, `"${table.name}" other`];
-  const [first] = times;
-  if (first === undefined) {
-    terms.push(...columns.map(isEqual));
-    const rows = `FROM ${own} CROSS JOIN ${other} WHERE ${terms.join(' AND ')}`;
-    return db.get(`SELECT 1 ${rows} LIMIT 1 OFFSET 1`, key) !== undefined;
-  }
-  const row = db.get(`SELECT ${listOf(names)} FROM ${own} WHERE ${ownRow}`, key);
-  const text = row?.[first.name];
-  if (typeof text !== 'string') return false;
-  const prefixes = prefixesOf(text, first.variation);
-  const at = columns.indexOf(first.name);
-  const later = columns.slice(at).filter((name) => !names.includes(name));
-  terms.push(
-    ...columns.slice(0, at).map(isEqual),
-    `other."${first.name}" BETWEEN prefix.column1 AND prefix.column1 || '~'`,
-    // The plus keeps SQLite from preferring an index without the time.
-    ...later.map((column) => `+${isEqual(column)}`),
-  );
-  const candidates = db.all(
-    `SELECT ${names.map((name) => `other."${name}" AS "${name}"`).join(', ')}
-    FROM ${own} CROSS JOIN (VALUES ${prefixes.map(() => '(?)').join(', ')}) prefix CROSS JOIN ${other}
-    WHERE ${terms.join(' AND ')}`,
-    [...prefixes, ...key],
-  );
-  const equal = candidates.filter((each) =>
-    names.every((name) => isSameInstant(each[name], row?.[name])),
-  );
-  return equal.length > 1;
+  const scope = keys.slice(0, scopeLength);
+  const datetimes = datetimesOf(table.description).filter((name) => !scope.includes(name));
+  const terms = [
+    ...keys.map((name) => `own."${name}" = ?`),
+    ...[...scope, ...columns].map(
+      (name) => `other."${name}" = own."${name}"${collationOf(name, datetimes)}`,
+    ),
+  ];
+  const rows = `FROM "${table.name}" own CROSS JOIN "${table.name}" other WHERE ${terms.join(' AND ')}`;
+  return db.get(`SELECT 1 ${rows} LIMIT 1 OFFSET 1`, key) !== undefined;
 }
 
 const setsAnyOf = (write: MergedWrite, columns: readonly string[]): boolean =>
@@ -102,9 +82,12 @@ const filledIn = (columns: readonly string[]): string =>
   columns.map((column) => `"${column}" IS NOT NULL`).join(' AND ');
 
 /** Names the first values that several rows share, and counts the others; or returns null. It reads the whole index at once. */
-export function describeDuplicates(db: Database, { table, columns }: UniqueList): string | null {
-  const list = listOf(columns);
-  const shared = `SELECT ${list} FROM "${table}" WHERE ${filledIn(columns)} GROUP BY ${list} HAVING count(*) > 1`;
+export function describeDuplicates(
+  db: Database,
+  { table, columns, datetimes = [] }: UniqueList,
+): string | null {
+  const list = collatedListOf(columns, datetimes);
+  const shared = `SELECT ${listOf(columns)} FROM "${table}" WHERE ${filledIn(columns)} GROUP BY ${list} HAVING count(*) > 1`;
   const first = db.get(shared);
   if (first === undefined) return null;
   const count = Number(db.get(`SELECT count(*) AS n FROM (${shared})`)?.['n']);
@@ -117,9 +100,10 @@ const SLICE_ROWS = 10_000;
 /** Counts the values that several rows share. It yields after each slice, and the rows may change in between. */
 export function* countDuplicates(
   db: Database,
-  { table, columns }: UniqueList,
+  { table, columns, datetimes = [] }: UniqueList,
 ): Generator<undefined, number> {
-  const [list, marks] = [listOf(columns), columns.map(() => '?').join(', ')];
+  const [list, order] = [listOf(columns), collatedListOf(columns, datetimes)];
+  const marks = columns.map((name) => `?${collationOf(name, datetimes)}`).join(', ');
   const filled = filledIn(columns);
   const bound = (operator: string, values: readonly SqlValue[]): string =>
     values.length === 0 ? '' : `AND (${list}) ${operator} (${marks})`;
@@ -127,9 +111,9 @@ export function* countDuplicates(
   for (let after: SqlValue[] = []; ; yield) {
     const rest = `FROM "${table}" WHERE ${filled} ${bound('>', after)}`;
     const last: SqlValue[] = Object.values(
-      db.get(`SELECT ${list} ${rest} ORDER BY ${list} LIMIT 1 OFFSET ${SLICE_ROWS}`, after) ?? {},
+      db.get(`SELECT ${list} ${rest} ORDER BY ${order} LIMIT 1 OFFSET ${SLICE_ROWS}`, after) ?? {},
     );
-    const shared = `SELECT 1 ${rest} ${bound('<=', last)} GROUP BY ${list} HAVING count(*) > 1`;
+    const shared = `SELECT 1 ${rest} ${bound('<=', last)} GROUP BY ${order} HAVING count(*) > 1`;
     count += Number(db.get(`SELECT count(*) AS n FROM (${shared})`, [...after, ...last])?.['n']);
     if (last.length === 0) return count;
     after = last;

@@ -106,6 +106,8 @@ export function mergedWritesOf(body: Pick<UpdateBody, 'writes' | 'decision'>): s
 }
 
 export function loggedParameter(value: SqlValue | boolean | bigint): LoggedParameter {
+  // The trial binds U+FFFD for half a character, but a replay binds what the log has.
+  if (typeof value === 'string') return value.toWellFormed();
   if (typeof value === 'bigint') return ['bigint', String(value)];
   if (typeof value === 'number' && !Number.isFinite(value)) return ['number', String(value)];
   return isBytes(value) ? ['bytes', Buffer.from(value).toString('base64')] : value;

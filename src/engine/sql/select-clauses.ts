@@ -6,14 +6,19 @@ export type Term = readonly Piece[];
 
 export const COMPOUNDS = ['union', 'except', 'intersect'];
 export const JOINS = [',', 'join', 'left', 'right', 'full', 'inner', 'outer', 'cross', 'natural'];
-const CLAUSES = ['from', 'where', 'group', 'having', 'window', 'order', 'limit', ...COMPOUNDS];
+const CLAUSES = ['from', 'where', 'group', 'having', 'window', 'order', 'limit', ';', ...COMPOUNDS];
 const FRAMES = ['rows', 'range', 'groups'];
 
 const AGGREGATE = /^(?:count|sum|total|avg|min|max|group_concat|string_agg|jsonb?_group_\w+)$/;
 
 export function clauseOf(select: Term, keyword: string): Term {
-  const start = select.findIndex(({ word }) => word === keyword);
-  return start < 0 ? [] : upTo(select.slice(start + 1), CLAUSES);
+  // IS DISTINCT FROM is an operator.
+  const words = select.map(({ word }, at) =>
+    word === 'from' && select[at - 1]?.word === 'distinct' ? '' : word,
+  );
+  const start = words.indexOf(keyword);
+  const end = words.findIndex((word, at) => at > start && CLAUSES.includes(word));
+  return start < 0 ? [] : select.slice(start + 1, end < 0 ? undefined : end);
 }
 
 /** Returns the terms after GROUP BY, PARTITION BY or ORDER BY, without their directions. */

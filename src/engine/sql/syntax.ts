@@ -46,6 +46,15 @@ export function commonTableAt(pieces: readonly Piece[], at: number): Piece | und
   return head === undefined ? undefined : pieces[at + head.split(' ').length];
 }
 
+/** Puts common table expressions before those of a statement. */
+export function prependCommonTables(sql: string, tables: readonly string[]): string {
+  if (tables.length === 0) return sql;
+  const [first, second] = piecesOf(sql);
+  if (first?.word !== 'with') return `WITH ${tables.join(', ')} ${sql}`;
+  const { end } = second?.word === 'recursive' ? second : first;
+  return `${sql.slice(0, end)} ${tables.join(', ')}, ${sql.slice(end)}`;
+}
+
 /** A name before parentheses: a function call, or a keyword such as IN. */
 export interface FunctionCall {
   readonly name: string;

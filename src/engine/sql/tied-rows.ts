@@ -1,11 +1,11 @@
 /**
- * Warns of a local query that selects some of the rows that its ORDER BY leaves tied. An index decides such ties, and a
- * device has other indexes than a replica (rule A43). Further sort keys would change the answers of released services.
+ * Keeps indexes from deciding the ties of a local query, because a device has other indexes than a replica (rule A43). Further
+ * sort keys decide the ties of a SELECT. They cannot decide those of a window or a group, so such a statement fails.
  */
 
-import { LIMITS } from '../../base/limits.js';
-import { shortened } from '../../base/text/phrases.js';
+import type { Database, SqlValue } from '../../platform/ports/database.js';
 import type { MergedTables } from '../merged/tables.js';
+import { INSTANT } from './datetimes.js';
 import {
   armsOf,
   compoundOf,
@@ -15,7 +15,7 @@ import {
   withCommonTables,
 } from './equal-terms.js';
 import { LISTING_FUNCTIONS } from './functions.js';
-import { BEFORE_SET, selectIn } from './row-order.js';
+import { BEFORE_SET, RowOrder, selectIn } from './row-order.js';
 import {
   aggregatesIn,
   callsOf,
@@ -25,7 +25,6 @@ import {
   termsBy,
   windowIn,
 } from './select-clauses.js';
-import type { Caller } from './statement.js';
 import { hasWord, piecesOf } from './syntax.js';
 
 const TIES = 'rows may tie, so a device may select other rows than the cluster';
@@ -33,43 +32,67 @@ const TIES = 'rows may tie, so a device may select other rows than the cluster';
 /** The window functions that distinguish rows with equal sort keys. */
 const BY_POSITION = /^(?:row_number|ntile|lag|lead|(?:first|last|nth)_value)$/;
 
-export function tieWarner(localQueries: readonly string[], merged: MergedTables) {
-  const local = new Set(localQueries);
-  const tables = relationsOf(merged);
-  // The guard limits the number of a query's statements.
-  const judged = new WeakMap<object, Set<string>>();
-  return ({ db, title }: Caller, operation: string, sql: string, isFirstOnly: boolean): void => {
-    if (db.onMistake === undefined || !local.has(operation)) return;
-    const [known, use] = [judged.get(db.onMistake) ?? new Set<string>(), `${isFirstOnly} ${sql}`];
-    if (known.has(use)) return;
-    judged.set(db.onMistake, known.add(use));
-    const remedy = remedyFor(piecesOf(sql), isFirstOnly, tables);
-    if (remedy !== undefined)
-      db.onMistake(
-        `in ${title}, ${TIES}: ${remedy}; in SQL: ${shortened(sql, LIMITS.stringLength)}`,
-      );
-  };
+/** A SELECT of a statement, and the word before its parentheses. That word is empty for the statement's own SELECT. */
+interface Nested {
+  readonly select: Term;
+  readonly before: string;
+  readonly arms: readonly Select[];
 }
 
-/** Returns undefined if no tie can show in the statement or in its subqueries. */
-function remedyFor(pieces: Term, isFirstOnly: boolean, outer: Relations): string | undefined {
-  const [select, relations] = [selectIn(pieces), withCommonTables(pieces, outer)];
-  const arms = armsOf(select, relations);
-  const stored = arms.filter(({ isStored }) => isStored);
-  const isCut = hasWord(select, 'limit') || (isFirstOnly && hasWord(select, 'order'));
-  if (isCut && stored.length > 0 && !tiedRowsAreAlike(select, arms))
-    return 'end ORDER BY with the key';
-  if (stored.some(numbersTiedRows)) return "end the window's ORDER BY with the key";
-  if (stored.some(picksRowOfGroup))
-    return 'add each column beside an aggregate to GROUP BY, or select one row with ORDER BY and LIMIT';
-  return pieces
-    .map(({ inside }, at) => {
-      const before = pieces[at - 1]?.word ?? '';
-      if (before === 'exists' || inside.length === 0) return undefined;
-      return remedyFor(inside, !BEFORE_SET.includes(before), relations);
-    })
-    .find((remedy) => remedy !== undefined);
+export class LocalQueries {
+  readonly #names: ReadonlySet<string>;
+  readonly #tables: Relations;
+
+  constructor(names: ReadonlySet<string>, tables: MergedTables) {
+    this.#names = names;
+    this.#tables = relationsOf(tables);
+  }
+
+  has(operation: string): boolean {
+    return this.#names.has(operation);
+  }
+
+  /** Returns undefined if no tie of a window or a group can show. */
+  mistakeIn(sql: string): string | undefined {
+    const stored = selectsIn(piecesOf(sql), '', this.#tables)
+      .flatMap(({ arms }) => arms)
+      .filter(({ isStored }) => isStored);
+    if (stored.some(numbersTiedRows)) return `${TIES}: end the window's ORDER BY with the key`;
+    if (!stored.some(picksRowOfGroup)) return undefined;
+    return `${TIES}: add each column beside an aggregate to GROUP BY, or select one row with ORDER BY and LIMIT`;
+  }
+
+  /** Further keys can keep SQLite from sorting by an index, so only a SELECT whose ties can show gets them. */
+  ordered(db: Database, sql: string, params: readonly SqlValue[], isFirstOnly: boolean): string {
+    const pieces = piecesOf(sql);
+    const tied = selectsIn(withoutInstants(pieces), '', this.#tables).flatMap(
+      ({ select, before, arms }) => {
+        const isOneRow = before === '' ? isFirstOnly : !BEFORE_SET.includes(before);
+        const showsOrder = isOneRow || hasWord(select, 'order') || hasWord(select, 'limit');
+        return showsOrder && !tiedRowsAreAlike(select, arms) ? (select[0]?.start ?? []) : [];
+      },
+    );
+    if (tied.length === 0) return sql;
+    return new RowOrder(db, sql, pieces, params, this.#tables.keys(), new Set(tied)).orderedSql;
+  }
 }
+
+function selectsIn(pieces: Term, before: string, outer: Relations): Nested[] {
+  if (before === 'exists' || pieces.length === 0) return [];
+  const [select, relations] = [selectIn(pieces), withCommonTables(pieces, outer)];
+  return [
+    ...(select.length === 0 ? [] : [{ select, before, arms: armsOf(select, relations) }]),
+    ...pieces.flatMap(({ inside }, at) =>
+      selectsIn(inside, pieces[at - 1]?.word ?? '(', relations),
+    ),
+  ];
+}
+
+/** Two spellings of one instant count as alike. */
+const withoutInstants = (pieces: Term): Term =>
+  pieces
+    .filter(({ word }, at) => word !== INSTANT && pieces[at + 1]?.word !== INSTANT)
+    .map((piece) => ({ ...piece, inside: withoutInstants(piece.inside) }));
 
 function tiedRowsAreAlike(select: Term, arms: readonly Select[]): boolean {
   const [first, second] = arms;

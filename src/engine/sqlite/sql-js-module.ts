@@ -11,7 +11,7 @@ import { awaitingStorage } from '../environment/signals.js';
 import type { PageFile } from './pages/page-file.js';
 import type { EditableFile } from './space/file-shrinker.js';
 import type { SqlConnection } from './sql-connection.js';
-import { connectionTo, type SqlJs, type SqlJsInit, startSqlJs } from './sql-js.js';
+import { connectionTo, type SqlJs, type SqlJsInit, startSqlJs, withCollations } from './sql-js.js';
 import { wasm } from './webassembly.js';
 
 /** A file of Emscripten's memory file system, under its minified names. The version of sql.js is pinned. */
@@ -72,7 +72,7 @@ function compile(): NonNullable<typeof compiled> {
   ) as (...given: unknown[]) => SqlJsInit;
   return {
     newInit: () => script(require, filename, dirname(filename)),
-    module: new wasm.Module(readFileSync(filename.replace(/\.js$/, '.wasm'))),
+    module: new wasm.Module(withCollations(readFileSync(filename.replace(/\.js$/, '.wasm')))),
   };
 }
 

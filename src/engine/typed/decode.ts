@@ -69,6 +69,7 @@ function decoded(
 
 const OPAQUE =
   'comes from z.custom or a transform, whose type is unknown: read its JSON path with ->';
+const OPAQUE_NUMBER = `may hold a boolean as 0 or 1, because it ${OPAQUE}`;
 const OPAQUE_TEXT = `may hold a list, an object or their text, because it ${OPAQUE}`;
 
 const UNKNOWN_WORD = `holds a text that is neither true nor false: ${CORRECT_ROW}`;
@@ -77,11 +78,13 @@ const UNKNOWN_WORD = `holds a text that is neither true nor false: ${CORRECT_ROW
 export const isMisreading = (mistake: string): boolean =>
   mistake.endsWith(OPAQUE_TEXT) || mistake.endsWith(UNKNOWN_WORD);
 
+export const mayBeBoolean = (mistake: string): boolean => mistake.endsWith(OPAQUE_NUMBER);
+
 /** `->>` returns a list as it returns its JSON text, and true as 1. Released programs read texts and numbers in this way. */
 function checkOpaque(column: string, stored: unknown, mistakes: Set<string>): void {
   if (typeof stored === 'string' && isContainer(jsonIn(stored)))
     mistakes.add(`the column ${column} ${OPAQUE_TEXT}`);
-  if (stored === 0 || stored === 1) mistakes.add(`the column ${column} ${OPAQUE}`);
+  if (stored === 0 || stored === 1) mistakes.add(`the column ${column} ${OPAQUE_NUMBER}`);
 }
 
 /** Whether no other alternative can have yielded the value. */

@@ -40,6 +40,7 @@ import {
   type Form,
   hasKind,
   isJsonText,
+  isOpaque,
   type TableColumns,
   UNKNOWN,
 } from './encodings.js';
@@ -70,6 +71,29 @@ export const withPathValues = <Node extends OperationNode>(
   query: Node,
   tables: TableColumns,
 ): Node => new PathValues(tables, []).rewrite(query, 'json') as Node;
+
+/** Makes each selected `->>` into a part of unknown type give a text for true and false, where it would give 1 and 0. */
+export function withNamedBooleans<Node extends OperationNode>(
+  query: Node,
+  tables: TableColumns,
+): Node {
+  const visit = (
+    node: OperationNode,
+    outer: OperationNode[],
+    isSelected: boolean,
+  ): OperationNode => {
+    if (ValueNode.is(node) || PrimitiveValueListNode.is(node)) return node;
+    if (QueryNode.is(node))
+      return mapChildren(node, (child) => visit(child, [...outer, node], false));
+    if (!JSONReferenceNode.is(node))
+      return mapChildren(node, (child) =>
+        visit(child, outer, isSelected || SelectionNode.is(node)),
+      );
+    if (!isSelected || !encodingWithin(outer, node, tables).some(isOpaque)) return node;
+    return raw`iif(${withOperator(node, '->')} in ('true', 'false'), 'boolean', ${node})`;
+  };
+  return visit(query, [], false) as Node;
+}
 
 class PathValues {
   readonly #tables: TableColumns;

@@ -1,15 +1,17 @@
 /** Compiles a typed statement, and decodes its rows to the values that its type promises. */
 
-import { InvariantError } from '../../base/assert.js';
+import { SelectQueryNode } from 'kysely';
+import { assert, InvariantError } from '../../base/assert.js';
 import { LIMITS } from '../../base/limits.js';
 import { shortened } from '../../base/text/phrases.js';
 import type { Database, SqlValue } from '../../platform/ports/database.js';
 import { runningWriter } from '../sql/running-calls.js';
 import type { Caller } from '../sql/statement.js';
-import { decodeRow, isMisreading, mixturesIn, type Row } from './decode.js';
+import { decodeRow, isMisreading, mayBeBoolean, mixturesIn, type Row } from './decode.js';
 import { type Compiled, storedValuesOf } from './dialect.js';
 import { type Columns, needsDecoding, type TableColumns } from './encodings.js';
 import { adoptTwins, withTwins } from './mixed-paths.js';
+import { withNamedBooleans } from './path-values.js';
 import { renamingIn } from './plugins.js';
 import { resultColumnsOf } from './result-columns.js';
 
@@ -47,9 +49,23 @@ export function typedRows(
     decodeRow(row, encoded, mistakes);
     if (extended !== undefined) adoptTwins(row, twinned);
   }
+  if (isLoggedCall()) {
+    warn(db, compiled, mistakes);
+    return rows;
+  }
   const misreading = [...mistakes].find(isMisreading);
-  if (misreading !== undefined && !isLoggedCall()) throw new InvariantError(misreading);
-  warn(db, compiled, mistakes);
+  if (misreading !== undefined) throw new InvariantError(misreading);
+  const doubt = [...mistakes].find(mayBeBoolean);
+  if (doubt === undefined) return rows;
+  // The numbers are right if a second run, in which no boolean becomes a number, returns them too.
+  const named = SelectQueryNode.is(query) && compiled.recompile?.(withNamedBooleans(query, tables));
+  assert(named !== false && named !== undefined, doubt);
+  const others = read(named.sql, storedValuesOf(named.parameters));
+  for (const row of others) decodeRow(row, encoded, mistakes);
+  const names = encoded.map(([name]) => name).filter((name) => name in (rows[0] ?? {}));
+  const textOf = (all: Row[]): string =>
+    JSON.stringify(all.map((row) => names.map((name) => row[name])));
+  assert(textOf(rows) === textOf(others), doubt);
   return rows;
 }
 

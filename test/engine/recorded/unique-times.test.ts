@@ -66,7 +66,7 @@ describe('a unique datetime', () => {
     ['no fraction', z.iso.datetime(), '09:00:00.000Z', '09:00:00Z', '09:00:00.0000001Z'],
     ['another zone', ZONED, '17:00:00+09:00', '03:00:00.0-05:00', '17:00:00+08:00'],
     ['a zone of 45 minutes', ZONED, '13:45:07+05:45', '08:00:07Z', '08:00:08Z'],
-    ['no seconds', LOCAL, '09:00', '09:00:00', '09:00:00Z'],
+    ['no seconds', LOCAL, '09:00', '09:00:00Z', '09:00:01'],
   ];
   for (const [spelling, schema, first, same, other] of PAIRS)
     it(`is taken if it is spelt with ${spelling}, and keeps its spelling`, () => {

@@ -1,6 +1,7 @@
 /** Describes how SQLite stores tables and indexes, so that a program's cursors and fields get the names of columns. */
 
 import { canNameRange } from '../../../base/rows/range-names.js';
+import { INSTANT } from '../../sql/datetimes.js';
 import { piecesOf } from '../../sql/syntax.js';
 import type { SideReader } from './side-reader.js';
 
@@ -126,7 +127,8 @@ function leadingKey(
 ): KeyColumn[] {
   const key: KeyColumn[] = [];
   for (const { name, collation, isDescending } of columns) {
-    if (name === null || !canNameRange(name)) break;
+    // The spellings of one instant would give different names.
+    if (name === null || !canNameRange(name) || collation === INSTANT) break;
     key.push({ name, collation: collation.toUpperCase(), isDescending });
   }
   return key;

@@ -38,6 +38,7 @@ import { binaryOutputStream, type OutputStream, reportingBeside } from '../../cl
 import { type DiskTransfer, type Transfer, transferring } from '../../cli/transfer.js';
 import { asCsv } from '../../export/csv-file.js';
 import { downloadFiles } from '../../export/file-folder.js';
+import { portableImage } from '../../export/portable-image.js';
 import { type Selection, selectRows } from '../../export/selected-rows.js';
 import { loadService } from '../../service-file/own-service.js';
 
@@ -121,8 +122,9 @@ export const exportCommand = command({
         }
         // The cut of a replay is no position in the feed, so its report replaces the cursor.
         const details = taken.report ?? `cursor ${cursorOf(taken)}`;
+        const state = await portableImage(decodeSnapshot(taken.snapshot).database, transfer);
         // Recent writes hold the keys of removed rows and overwritten values. An older backup also has free pages.
-        const image = liveImage(decodeSnapshot(taken.snapshot).database, INNER_TABLES);
+        const image = liveImage(state, INNER_TABLES);
         const { database, lines } =
           where === undefined
             ? { database: image, lines: [] }
