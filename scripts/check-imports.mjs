@@ -42,7 +42,7 @@ const MAY_IMPORT = {
   'platform/ports': 'type:base type:timestamp type:log type:wire',
   'platform/runtime': `${FORMATS} platform/ports lossless-json nanoid`,
   'platform/observe': `${CORE} platform/ports`,
-  platform: `${FORMATS} node ws https-proxy-agent jose zod classic-level`,
+  platform: `${FORMATS} node rotating-file-stream ws https-proxy-agent jose zod classic-level`,
 
   // The engine gives each seed `source.records`, so this part of imports has no I/O, and lies below the engine.
   'imports/cells': 'base platform/ports zod lossless-json',

@@ -291,6 +291,8 @@ describe('an identity provider', () => {
     publish('/keys', jwkOf());
     const [authority, other] = [await makeAuthority('company'), await makeAuthority('other')];
     const server = createTlsServer(await makeCertificate(authority), serve);
+    const folder = mkdtempSync(join(tmpdir(), 'hearsay-authority-'));
+    const extra = process.env['NODE_EXTRA_CA_CERTS'];
     const jwks = `https://127.0.0.1:${await portOf(server)}/keys`;
     try {
       expect(await open('', { jwks, ca: () => authority.cert }).verify()).to.equal('done');
@@ -299,7 +301,13 @@ describe('an identity provider', () => {
         expect(await verify()).to.match(/^UNAVAILABLE/);
         expect(warnings.join()).to.match(/--tls-ca.*NODE_EXTRA_CA_CERTS/);
       }
+      process.env['NODE_EXTRA_CA_CERTS'] = join(folder, 'extra.pem');
+      writeFileSync(join(folder, 'extra.pem'), authority.cert);
+      expect(await open('', { jwks, ca: () => other.cert }).verify()).to.equal('done');
     } finally {
+      if (extra === undefined) delete process.env['NODE_EXTRA_CA_CERTS'];
+      else process.env['NODE_EXTRA_CA_CERTS'] = extra;
+      rmSync(folder, { recursive: true });
       server.close();
     }
   });

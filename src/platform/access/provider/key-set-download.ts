@@ -1,12 +1,14 @@
 /** Downloads an identity provider's key set (JWKS), and explains each failure with its remedy. */
 
-import type { IncomingMessage } from 'node:http';
-import { get } from 'node:https';
+import { readFile } from 'node:fs/promises';
+import http, { type IncomingMessage } from 'node:http';
+import https from 'node:https';
 import { text } from 'node:stream/consumers';
-import type { SecureContextOptions } from 'node:tls';
+import { rootCertificates, type SecureContextOptions } from 'node:tls';
 import type { JWK } from 'jose';
 import { z } from 'zod';
 import { thrownText } from '../../../base/errors.js';
+import { jsonIn } from '../../../base/or-else.js';
 import { errorCodeOf } from '../../runtime/network-errors.js';
 
 /** The certificates of `--tls-ca`. */
@@ -14,7 +16,7 @@ export type Authorities = SecureContextOptions['ca'];
 
 interface Reply {
   readonly status: number;
-  readonly location: string | null | undefined;
+  readonly location: string | undefined;
   readonly body: string;
 }
 
@@ -47,43 +49,32 @@ export async function downloadKeySet(url: string, ca: Authorities): Promise<read
   throw new Error(`the answer is not a key set: ${named ? `use ${named}` : USE_JWKS_URI}`);
 }
 
-/** Trusts Node's authorities first, because `--tls-ca` often holds only the cluster's own. */
 async function request(url: string, ca: Authorities, signal: AbortSignal): Promise<Reply> {
-  try {
-    const response = await fetch(url, { headers: HEADERS, redirect: 'manual', signal });
-    const { status, headers } = response;
-    return { status, location: headers.get('location'), body: await response.text() };
-  } catch (error) {
-    if (ca === undefined || !isUntrusted(error)) throw error;
-  }
-  // `fetch` accepts no CA.
+  const options = {
+    headers: HEADERS,
+    signal,
+    ca: ca && [...(await defaultAuthorities()), ca].flat(),
+  };
+  const { get } = new URL(url).protocol === 'https:' ? https : http;
   const response = await new Promise<IncomingMessage>((resolve, reject) => {
-    get(url, { headers: HEADERS, ca, signal }, resolve).on('error', reject);
+    get(url, options, resolve).on('error', reject);
   });
   const { statusCode: status = 0, headers } = response;
   return { status, location: headers.location, body: await text(response) };
 }
 
-function describeFailure(error: unknown, signal: AbortSignal): string {
-  const cause = causeOf(error);
+/** The option `ca` replaces these, but `--tls-ca` often holds only the cluster's own authority. */
+async function defaultAuthorities(): Promise<string[]> {
+  // oxlint-disable-next-line node/no-process-env -- a setting of Node.js, whose version 20 cannot list these certificates
+  const extra = process.env['NODE_EXTRA_CA_CERTS'];
+  return [...rootCertificates, ...(extra ? [await readFile(extra, 'utf8')] : [])];
+}
+
+function describeFailure(cause: unknown, signal: AbortSignal): string {
   const why = signal.aborted
     ? `no answer within ${TIMEOUT_MS / 1000} s`
     : thrownText(cause).trim() || errorCodeOf(cause);
-  return isUntrusted(error)
+  return UNTRUSTED.test(errorCodeOf(cause))
     ? `${why}: add the provider's CA certificate to --tls-ca, or name its file in NODE_EXTRA_CA_CERTS`
-    : `${why}: check the URL; behind a proxy, set HTTPS_PROXY and NODE_USE_ENV_PROXY=1 (Node 22.21 or 24)`;
-}
-
-/** `fetch` puts the real error in `cause`. */
-const causeOf = (error: unknown): unknown =>
-  error instanceof TypeError ? (error.cause ?? error) : error;
-
-const isUntrusted = (error: unknown): boolean => UNTRUSTED.test(errorCodeOf(causeOf(error)));
-
-function jsonIn(body: string): unknown {
-  try {
-    return JSON.parse(body);
-  } catch {
-    return null;
-  }
+    : `${why}: check the URL; behind a proxy, set HTTPS_PROXY and NODE_USE_ENV_PROXY=1 (Node 22.21 or 24.5)`;
 }
