@@ -189,7 +189,7 @@ describe('a declared datetime', () => {
     expect(service.stateHash(db)).to.equal(hash);
     service.bringForward(db);
     expect(
-      admin("SELECT sql FROM sqlite_schema WHERE name = 'hearsay_visits_0'").join(),
+      admin("SELECT sql FROM sqlite_schema WHERE name = 'hearsay_visits_0'")[0]?.[0],
     ).to.include(BY_INSTANT);
   });
 

@@ -103,12 +103,12 @@ export function openConnection(
 
 /** An exception must not unwind SQLite. So the system call fails, and the statement then throws the store's error. */
 function backWithPages(file: MemoryFile, pages: PageFile, database: Database): void {
-  let fault: unknown = null;
+  let fault: Error | null = null;
   const attempt = <Result>(act: () => Result): Result => {
     try {
       return act();
     } catch (error) {
-      fault ??= error;
+      fault ??= error as Error;
       throw FAILED_CALL;
     }
   };
