@@ -52,7 +52,7 @@ const MAY_IMPORT = {
   'engine/environment/math-uses': `${engine('environment')} esbuild`,
   'engine/contract': `${engine('environment')} type:imports/cells/records`,
   'engine/limits': engine('environment'),
-  'engine/sql': `${engine('environment contract')} type:engine/merged/tables`,
+  'engine/sql': engine('environment contract'),
   'engine/merged': engine('environment contract sql'),
   'engine/sqlite': `${engine('environment sql merged')} ${DATABASES}`,
   // Kysely is optional, so only `hearsay/kysely` may load it.

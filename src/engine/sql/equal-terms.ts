@@ -1,6 +1,5 @@
 /** Proves that rows which are equal in some terms are equal in others. What it cannot prove counts as different. */
 
-import type { MergedTables } from '../merged/tables.js';
 import { selectIn } from './row-order.js';
 import {
   aggregatesIn,
@@ -55,7 +54,21 @@ const keyless = (columns: readonly string[]): Relation => keyed(columns, columns
 
 const JSON_COLUMNS = ['key', 'value', 'type', 'atom', 'id', 'parent', 'fullkey', 'path'];
 
-export function relationsOf(merged: MergedTables): Relations {
+/** What the proof needs of the declared tables. */
+export type KeyedTables = ReadonlyMap<
+  string,
+  {
+    readonly name: string;
+    readonly key: readonly Named[];
+    readonly description: { readonly columns: readonly Named[] };
+  }
+>;
+
+interface Named {
+  readonly name: string;
+}
+
+export function relationsOf(merged: KeyedTables): Relations {
   const lower = (name: string): string => name.toLowerCase();
   return new Map(
     [...merged.values()].map((table) => {

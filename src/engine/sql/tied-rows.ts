@@ -4,11 +4,11 @@
  */
 
 import type { Database, SqlValue } from '../../platform/ports/database.js';
-import type { MergedTables } from '../merged/tables.js';
 import { INSTANT } from './datetimes.js';
 import {
   armsOf,
   compoundOf,
+  type KeyedTables,
   type Relations,
   relationsOf,
   type Select,
@@ -43,7 +43,7 @@ export class LocalQueries {
   readonly #names: ReadonlySet<string>;
   readonly #tables: Relations;
 
-  constructor(names: ReadonlySet<string>, tables: MergedTables) {
+  constructor(names: ReadonlySet<string>, tables: KeyedTables) {
     this.#names = names;
     this.#tables = relationsOf(tables);
   }
