@@ -484,7 +484,7 @@ export const MESSAGES: { readonly [Kind in MessageKind]: fc.Arbitrary<MessageOf<
     compacted: fc.record({ records: aTimestamp, after: aTimestamp }),
   }),
 
-  'wider-tables': of('wider-tables', { tables: fc.array(fc.stringMatching(/^[a-z]{1,9}$/)) }),
+  'wider-tables': of('wider-tables', { tables: fc.array(fc.constantFrom('sales', "stock'")) }),
   signatures: of('signatures', { known: fc.constant({ signatures: [], replicas: [] }) }),
   forward: of('forward', {
     sent: maybe(digest),

@@ -5,12 +5,17 @@ import { helpText } from '../../../src/platform/flags/help.js';
 import { flag, readValues, toggle, type Values } from '../../../src/platform/flags/options.js';
 import { splitWords } from '../../../src/platform/flags/split.js';
 import { seed, wholeNumber } from '../../../src/platform/flags/values.js';
+import { playConversions } from './conversions/play-conversions.js';
 import { playReleases } from './play-releases.js';
 
 const FLAGS = {
   first: flag('--seed N', 'the first seed', seed).default(1),
   seeds: flag('--seeds N', 'the number of seeds', wholeNumber(1, 1_000_000)).default(1),
   forced: toggle('--forced', 'add forced updates, with their constraints and migrations'),
+  conversions: toggle(
+    '--conversions',
+    'convert a column twice instead, with a device and a restore',
+  ),
   trace: toggle('--trace', "print each event as JSON, and the servers' logs"),
 };
 
@@ -21,11 +26,19 @@ const HELP = helpText('npm run sim:releases --', FLAGS, [
 
 const say = (line: string): void => void process.stdout.write(`${line}\n`);
 
-async function run({ first, seeds, forced, trace }: Values<typeof FLAGS>): Promise<void> {
+async function run({
+  first,
+  seeds,
+  forced,
+  conversions,
+  trace,
+}: Values<typeof FLAGS>): Promise<void> {
   const counts = new Map<string, number>();
   let failed = 0;
   for (let seed = first; seed < first + seeds; seed++) {
-    const report = await playReleases({ seed, forced, trace });
+    const report = await (conversions
+      ? playConversions({ seed, trace })
+      : playReleases({ seed, forced, trace }));
     const { plan, violations, refusals } = report;
     for (const outcome of report.outcomes) counts.set(outcome, (counts.get(outcome) ?? 0) + 1);
     if (trace)

@@ -40,7 +40,9 @@ export function droppedWritesOf(
     );
     cells.push(...unconverted.map(({ column, old }): (typeof cells)[number] => [column, old]));
     if (!isWhole && cells.length === 0) return [];
-    return `${method} ${firstNameOf(table)} ${JSON.stringify(key)} ${JSON.stringify(Object.fromEntries(cells))}`;
+    const what = `${firstNameOf(table)} ${JSON.stringify(key)} ${JSON.stringify(Object.fromEntries(cells))}`;
+    if (method === 'ensure') ensured = what;
+    return method === 'patch' && what === ensured ? [] : `${method} ${what}`;
   });
   return lost.length === 0 ? null : shortened(lost.join('; '), LIMITS.argumentBytes / 2);
 }

@@ -27,7 +27,7 @@ const SERVICE = `import { draw } from './package.mjs';
     seed: () => void sendMail('no mail from seed'),
     queries: { all: { ...plain, run: (db) => db.all('SELECT text FROM notes') } },
     updates: { open: {
-      ...plain, ordering: 'causal',
+      ...plain, ordering: 'causal', logs: 'call',
       lookup: { found: z.object({}), look: async () => (sendMail('no mail from look'), {}) },
       apply(db, _, { id }) {
         db.put('notes', { id, text: JSON.stringify(draw()) });

@@ -122,7 +122,14 @@ describe('a start on rows of another declaration', () => {
     expect(await members.release('rm-2', likes({ user: text, post: text }))).to.match(
       /^refused: .*the key \{ post, user \}, and this build \{ user, post \}/,
     );
-    expect(await members.release('rm-2', likes({ postId: text, userId: text }))).to.match(/^warn /);
+    for (const key of [
+      { postId: text, userId: text },
+      { post: text, shop: text },
+    ])
+      expect(await members.release('rm-2', likes(key))).to.match(
+        /^refused: .*the key \{ post, user/,
+      );
+    expect(await members.release('rm-2', likes({ post: text, user: text }))).to.equal('');
   });
 
   describe('with a new unique list', () => {

@@ -1,0 +1,90 @@
+/** A service whose amounts are converted twice. Every version is called in cents, and answers in cents. */
+
+import { z } from 'zod';
+import { defineService, type Service } from '../../../../src/engine/service/define.js';
+import type { Database } from '../../../../src/platform/ports/database.js';
+
+export const LAST_VERSION = 4;
+/** From this version on, a payment has a note. */
+export const NOTE_VERSION = 2;
+/** What a payment without an amount costs. */
+export const USUAL_CENTS = 150;
+
+const MIGRATIONS = [
+  '',
+  `ALTER TABLE payments CONVERT amount FROM REAL DEFAULT 1.5 TO INTEGER USING round(amount * 100) ELSE 0`,
+  `ALTER TABLE payments CONVERT amount FROM INTEGER DEFAULT 150 TO INTEGER USING amount * 10 ELSE 0;
+   ALTER TABLE payments RENAME COLUMN amount TO mills`,
+];
+
+export interface Payment {
+  readonly id: string;
+  readonly cents: number;
+  /** Absent in the first version. */
+  readonly note?: string;
+}
+
+/** The stored unit is the euro, then the cent, and then a tenth of a cent. */
+const unitOf = (version: number) => ({
+  column: version < LAST_VERSION ? 'amount' : 'mills',
+  perEuro: version < 3 ? 1 : version < LAST_VERSION ? 100 : 1000,
+});
+
+export function paymentsIn(db: Database, version: number): Payment[] {
+  const { column, perEuro } = unitOf(version);
+  const note = version < NOTE_VERSION ? '' : ', note';
+  return db.all<Payment>(
+    `SELECT id, round(${column} * 100.0 / ${perEuro}, 3) AS cents${note} FROM payments ORDER BY id`,
+  );
+}
+
+export function paymentsService(version: number): Service {
+  const { column, perEuro } = unitOf(version);
+  const stored = (cents: number): number => (cents * perEuro) / 100;
+  const amount = (perEuro === 1 ? z.number() : z.int()).default(stored(USUAL_CENTS));
+  const [id, note] = [z.string(), z.string().default('')];
+  const change = z.object({ id, cents: z.int() });
+  return defineService({
+    ...{ name: 'payments', version },
+    migrations: Object.fromEntries(
+      MIGRATIONS.slice(0, version - 1).map((sql, at) => [at + 2, sql]),
+    ),
+    tables: {
+      payments: {
+        key: { id },
+        columns: { [column]: amount, ...(version >= NOTE_VERSION && { note }) } as Record<
+          string,
+          z.ZodOptional
+        >,
+      },
+    },
+    scopes: { all: { by: [], tables: ['payments'], queries: ['list'], allow: () => true } },
+    queries: { list: { args: z.object({}), run: (db) => paymentsIn(db, version) } },
+    updates: {
+      pay: {
+        ordering: 'causal',
+        args: z.object({ id, cents: z.int().optional() }),
+        apply: (db, { id, cents }) =>
+          db.put('payments', {
+            id,
+            ...(cents !== undefined && { [column]: stored(cents) }),
+          } as never),
+      },
+      correct: {
+        ordering: 'causal',
+        args: change,
+        apply: (db, { id, cents }) => db.patch('payments', { id }, { [column]: stored(cents) }),
+      },
+      settle: {
+        ordering: 'forced',
+        args: change,
+        apply: (db, { id, cents }) => db.patch('payments', { id }, { [column]: stored(cents) }),
+      },
+      annotate: {
+        ordering: 'causal',
+        args: z.object({ id, note: z.string() }),
+        apply: (db, { id, note }) => db.patch('payments', { id }, { note }),
+      },
+    },
+  });
+}

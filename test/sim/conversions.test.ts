@@ -1,0 +1,46 @@
+/** The test of conversions passes its first seeds, and finds planted faults (rules N22, N24). */
+
+import { expect } from 'chai';
+import { paymentsService } from '../../lab/sim/releases/conversions/payments-service.js';
+import { playConversions } from '../../lab/sim/releases/conversions/play-conversions.js';
+import type { Service } from '../../src/engine/service/define.js';
+
+describe('the test of conversions', function () {
+  this.timeout(120_000);
+
+  for (let seed = 1; seed <= 6; seed++)
+    it(`passes seed ${seed}`, async () => {
+      const { violations, plan } = await playConversions({ seed });
+      expect(violations, plan).to.deep.equal([]);
+    });
+
+  async function violationsWith(plant: (recording: Service['recording']) => object) {
+    const serviceOf = (version: number): Service => {
+      const service = paymentsService(version);
+      return { ...service, recording: { ...service.recording, ...plant(service.recording) } };
+    };
+    const found: string[] = [];
+    for (let seed = 1; seed <= 6 && found.length === 0; seed++)
+      found.push(...(await playConversions({ seed, serviceOf })).violations);
+    return found.join('\n');
+  }
+
+  it('finds a late write that misses its first conversion', async () => {
+    const found = await violationsWith(({ replay, tables }) => {
+      const second = tables.get('payments')?.columns[0]?.conversions[1];
+      const skipping: typeof replay = (db, body, writes) =>
+        replay(db, body, second ? writes.replace('"amount":', `"${second.from}":`) : writes);
+      return { replay: skipping };
+    });
+    expect(found).to.match(/^(?:WRONG|MISREAD)/m);
+  });
+
+  it('finds a put that resets a column of a later build', async () => {
+    const found = await violationsWith(({ record }) => {
+      const resetting: typeof record = (operation, args, context) =>
+        record(operation, args, { ...context, widerTables: [] });
+      return { record: resetting };
+    });
+    expect(found).to.include('"note":""');
+  });
+});
