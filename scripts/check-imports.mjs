@@ -10,13 +10,22 @@ import { fileURLToPath } from 'node:url';
 const DATA = 'base timestamp log';
 const CORE = `${DATA} type:wire compat`;
 const FORMATS = `${DATA} wire compat`;
-const DRIVER = `${FORMATS} platform/ports platform/runtime platform/observe engine zod`;
+/** The files by which other folders use the engine. `src/engine/DESIGN.md` says what lies behind each. */
+const ENGINE_DOORS = [
+  ...['engine', 'state-copy', 'service/define', 'contract/contract', 'sqlite/pages/state-places'],
+  ...'calls contract environment execution guard limits merged recorded releases scopes service spare sql sqlite typed'
+    .split(' ')
+    .map((folder) => `${folder}/index`),
+]
+  .map((door) => `engine/${door}`)
+  .join(' ');
+const DRIVER = `${FORMATS} platform/ports platform/runtime platform/observe ${ENGINE_DOORS} zod`;
 const SERVER_DRIVER = `${DRIVER} server/shared server/metrics type:server/flags`;
 /** A driver sees the core's events, effects and state, and no layer. */
 const REPLICA_CORE = ['interface', 'state', 'step', 'questions', 'snapshots', 'load', 'inspection']
   .map((name) => `replica/${name}`)
   .join(' ');
-const CLIENT = 'base timestamp wire compat platform type:engine';
+const CLIENT = 'base timestamp wire compat platform type:engine/service/define';
 const DATABASES = 'sql.js pg pgpass pg-connection-string';
 /** A folder of the engine gets the listed lower folders. */
 const engine = (lower) => `${FORMATS} platform node zod ${lower.replace(/\w+/g, 'engine/$&')}`;
@@ -68,21 +77,21 @@ const MAY_IMPORT = {
     'environment contract limits merged guard spare recorded service calls scopes',
   ),
   engine: engine(''),
-  services: 'base platform/ports imports/cells engine zod postcode',
-  imports: `${FORMATS} platform engine type:client client/admin/sql node zod csv-parse fflate yauzl`,
+  services: `base platform/ports imports/cells ${ENGINE_DOORS} zod postcode`,
+  imports: `${FORMATS} platform ${ENGINE_DOORS} type:client client/admin/sql node zod csv-parse fflate yauzl`,
 
   'server/metrics': 'platform/ports',
   'server/shared': `${SERVER_DRIVER} type:replica/questions fflate`,
   'server/replica': `${SERVER_DRIVER} ${REPLICA_CORE}`,
   'server/frontend': `${SERVER_DRIVER} frontend`,
   'server/http': `${SERVER_DRIVER} type:server/frontend`,
-  server: `${FORMATS} ${REPLICA_CORE} platform engine services imports node pino prom-client fflate aws4fetch`,
+  server: `${FORMATS} ${REPLICA_CORE} platform ${ENGINE_DOORS} services imports node pino prom-client fflate aws4fetch`,
   client: `${CLIENT} jose`,
   offline: `${CLIENT} client node type:files`,
   files: `${CLIENT} client offline node`,
-  device: `${CLIENT} offline engine sql.js`,
+  device: `${CLIENT} offline engine/for-devices type:engine/contract/contract sql.js`,
 
-  tools: `${FORMATS} platform engine services imports server client device browser node computed blessed esbuild preact`,
+  tools: `${FORMATS} platform ${ENGINE_DOORS} services imports server client device browser node computed blessed esbuild preact`,
   // The checker judges what clients saw, so it must not know the protocol.
   'lab/check': 'base zod',
 };

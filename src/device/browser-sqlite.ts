@@ -2,8 +2,7 @@
 
 import initSqlJs from 'sql.js';
 import { thrownText } from '../base/errors.js';
-import { type SqlJs, startSqlJs, withCollations } from '../engine/sqlite/sql-js.js';
-import { wasm } from '../engine/sqlite/webassembly.js';
+import { type SqlJs, startSqlJs, wasm, withCollations } from '../engine/for-devices.js';
 import { fromBase64 } from './storage/row-entries.js';
 import { downloadSqlite } from './sqlite-download.js';
 

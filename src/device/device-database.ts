@@ -1,11 +1,15 @@
 /** A device's SQLite database in memory. Statements run through the same code as at a replica. */
 
 import { thrownText } from '../base/errors.js';
-import { RoundedIntegers } from '../engine/contract/rounded-integers.js';
-import { SideReader } from '../engine/sqlite/ranges/side-reader.js';
-import type { BareConnection } from '../engine/sqlite/sql-connection.js';
-import { connectionTo, type SqlJs } from '../engine/sqlite/sql-js.js';
-import { pragmasWith, SqlRunner } from '../engine/sqlite/sql-runner.js';
+import {
+  type BareConnection,
+  connectionTo,
+  pragmasWith,
+  RoundedIntegers,
+  SideReader,
+  type SqlJs,
+  SqlRunner,
+} from '../engine/for-devices.js';
 
 const CACHE_KIBIBYTES = 32_768;
 

@@ -3,7 +3,7 @@
  * runs on these rows, as if the device were offline, and so still shows the store's own updates. The storage keeps them for a reload.
  */
 
-import type { SqlJs } from '../engine/sqlite/sql-js.js';
+import type { SqlJs } from '../engine/for-devices.js';
 import type { CachedAnswer, StoreState } from '../offline/log/state.js';
 import { Basis, type BasisDevice } from './basis.js';
 import { Copy } from './copy.js';

@@ -2,12 +2,16 @@
 
 import { digestOf } from '../base/digest.js';
 import type { ScopeLayout } from '../base/rows/rows-query.js';
-import { KINDS } from '../engine/merged/column-kinds.js';
-import { datetimeTablesOf } from '../engine/merged/datetime-columns.js';
-import type { Scope, ScopeTable } from '../engine/merged/scope.js';
-import { indexesOf, listOf } from '../engine/merged/stored-layout.js';
-import type { MergedTable } from '../engine/merged/table.js';
-import type { DatetimeTable } from '../engine/sql/datetimes.js';
+import {
+  type DatetimeTable,
+  datetimeTablesOf,
+  indexesOf,
+  KINDS,
+  listOf,
+  type MergedTable,
+  type Scope,
+  type ScopeTable,
+} from '../engine/for-devices.js';
 
 /** Keeps the values for which the page has no column or table, because another build may need them. */
 export const UNKNOWN_VALUES = 'hearsay_unknown';

@@ -2,8 +2,7 @@
 
 import { jsonIn } from '../base/or-else.js';
 import type { ScopePrefix } from '../base/rows/rows-query.js';
-import { storedOf } from '../engine/merged/needs.js';
-import type { Access, ColumnOrigin, Source } from '../engine/sqlite/ranges/value-flow.js';
+import { type Access, type ColumnOrigin, type Source, storedOf } from '../engine/for-devices.js';
 import type { SqlValue } from '../platform/ports/database.js';
 import type { Group } from './group.js';
 

@@ -2,9 +2,7 @@
 
 import type { ScopeLayout, SentTable } from '../base/rows/rows-query.js';
 import { isSameJson } from '../base/json/same-values.js';
-import { markOf } from '../engine/merged/sent-layout.js';
-import { markOfName } from '../engine/merged/name-history.js';
-import { wordsOf } from '../engine/sql/schema.js';
+import { markOf, markOfName, wordsOf } from '../engine/for-devices.js';
 
 /** A table or column of the page that the rows cannot fill. */
 export interface Gap {

@@ -1,9 +1,7 @@
 /** Writes sent rows into the page's tables, and keeps aside the values that those tables have no column for (rule A44). */
 
 import type { RowValue, SentRow } from '../base/rows/rows-query.js';
-import type { Part } from '../engine/merged/needs.js';
-import { listOf } from '../engine/merged/stored-layout.js';
-import type { MergedTable } from '../engine/merged/table.js';
+import { listOf, type MergedTable, type Part } from '../engine/for-devices.js';
 import type { DeviceDatabase } from './device-database.js';
 import { UNKNOWN_VALUES } from './group-schema.js';
 import type { Group } from './group.js';

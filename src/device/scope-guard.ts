@@ -1,11 +1,15 @@
 /** The `db` of a local query. Beyond a replica's checks, it rejects each statement that could read a row outside its scopes (rules A43, A45). */
 
 import { thrownText } from '../base/errors.js';
-import { rowsAsArrays } from '../engine/sql/rows-as-arrays.js';
-import { StatementGuard, STATEMENTS_MAX } from '../engine/guard/statement-guard.js';
-import { LocalQueries } from '../engine/sql/tied-rows.js';
-import { type Footprint, footprintOf } from '../engine/sqlite/ranges/footprint.js';
-import { Layouts } from '../engine/sqlite/ranges/layouts.js';
+import {
+  type Footprint,
+  footprintOf,
+  Layouts,
+  LocalQueries,
+  rowsAsArrays,
+  StatementGuard,
+  STATEMENTS_MAX,
+} from '../engine/for-devices.js';
 import type { Database, SqlRow, SqlValue } from '../platform/ports/database.js';
 import type { DeviceDatabase } from './device-database.js';
 import type { GroupSchema } from './group-schema.js';

@@ -35,7 +35,7 @@ import {
 } from '../platform/flags/values.js';
 import type { Service } from '../engine/service/define.js';
 import { services } from '../services/registry.js';
-import { isWebAddress, settingsOf } from '../engine/contract/settings.js';
+import { isWebAddress, settingsOf } from '../engine/contract/index.js';
 
 export const DEFAULT_SERVICE = 'movies';
 export const DEFAULT_ADMINISTRATOR = 'admin';

@@ -98,6 +98,9 @@ const FORBIDDEN_IMPORTS = `
   platform/transport/import-engine < type ../../engine/engine.js
   platform/transport/import-sql < sql.js
   engine/sql/import-guard < ../guard/statement-guard.js
+  engine/sql/import-type-above < type ../merged/tables.js
+  server/replica/import-past-door < ../../engine/merged/row.js
+  device/import-node-door < ../engine/sqlite/index.js
   engine/nowhere/import < ../sql/schema.js
   engine/import-replica < type ../replica/step.js
   engine/import-server < ../server/replica/driver.js

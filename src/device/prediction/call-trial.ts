@@ -1,7 +1,7 @@
 /** Tries a call on the shown rows, to find the predicted rows on which it rests (rule N12). Each trial is undone. */
 
 import { isSame } from '../../base/json/same-values.js';
-import type { RowKey } from '../../engine/merged/table.js';
+import type { RowKey } from '../../engine/for-devices.js';
 import type { QueuedUpdate } from '../../offline/api.js';
 import type { Copy } from '../copy.js';
 import type { Group } from '../group.js';

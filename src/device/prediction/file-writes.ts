@@ -3,7 +3,7 @@
 import type { FileReference } from '../../base/file-reference.js';
 import { jsonIn } from '../../base/or-else.js';
 import type { ScopePrefix } from '../../base/rows/rows-query.js';
-import type { Scope } from '../../engine/merged/scope.js';
+import type { Scope } from '../../engine/for-devices.js';
 import type { FileWrite } from '../../offline/stored-rows.js';
 import type { Prediction } from './prediction.js';
 

@@ -2,12 +2,15 @@
 
 import { HearsayError, thrownText } from '../../base/errors.js';
 import { orElse } from '../../base/or-else.js';
-import { ArgumentCheck } from '../../engine/contract/argument-check.js';
+import {
+  ArgumentCheck,
+  atTime,
+  type MergedTables,
+  type Part,
+  partsIn,
+  type Scope,
+} from '../../engine/for-devices.js';
 import type { Update } from '../../engine/contract/contract.js';
-import { atTime } from '../../engine/environment/update-time.js';
-import { type Part, partsIn } from '../../engine/merged/needs.js';
-import type { Scope } from '../../engine/merged/scope.js';
-import type { MergedTables } from '../../engine/merged/tables.js';
 import type { QueuedUpdate } from '../../offline/api.js';
 import { withoutPaths } from '../../offline/filled-arguments.js';
 import type { StoredUpdate } from '../../offline/log/state.js';

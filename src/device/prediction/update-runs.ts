@@ -6,9 +6,7 @@
 import { HearsayError } from '../../base/errors.js';
 import { isContainer, isSame } from '../../base/json/same-values.js';
 import { orElse } from '../../base/or-else.js';
-import { applyContextOf, during } from '../../engine/contract/apply-context.js';
-import { GeneratedValues } from '../../engine/contract/generated-values.js';
-import { atTime } from '../../engine/environment/update-time.js';
+import { applyContextOf, atTime, during, GeneratedValues } from '../../engine/for-devices.js';
 import { pathsFilled } from '../../offline/filled-arguments.js';
 import type { TabContext } from '../../offline/context.js';
 import type { StoredCall, StoredUpdate } from '../../offline/log/state.js';

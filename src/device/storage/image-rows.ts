@@ -1,9 +1,13 @@
 /** Reads the rows out of an image that another build or another group has written (rules A44, A45). */
 
 import type { RowValue, SentRow, SentTable } from '../../base/rows/rows-query.js';
-import { exactly, isRedefined, valueNamer } from '../../engine/merged/sent-layout.js';
-import type { Part } from '../../engine/merged/needs.js';
-import type { SqlJs } from '../../engine/sqlite/sql-js.js';
+import {
+  exactly,
+  isRedefined,
+  type Part,
+  type SqlJs,
+  valueNamer,
+} from '../../engine/for-devices.js';
 import { DeviceDatabase } from '../device-database.js';
 import { type ImageSchema, UNKNOWN_VALUES } from '../group-schema.js';
 import type { Group } from '../group.js';

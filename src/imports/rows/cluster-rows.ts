@@ -5,7 +5,7 @@ import { IMPORT, type ImportArguments, type ImportResult } from '../../base/impo
 import { LIMITS } from '../../base/limits.js';
 import { runSql } from '../../client/admin/sql.js';
 import type { PageClient } from '../../client/api.js';
-import type { MergedTable } from '../../engine/merged/table.js';
+import type { MergedTable } from '../../engine/merged/index.js';
 import type { SqlValue } from '../../platform/ports/database.js';
 
 export type ImportClient = Pick<PageClient, 'query' | 'update' | 'service'>;

@@ -1,6 +1,6 @@
 /** What the readers of CSV, JSON Lines and SQLite have in common. */
 
-import type { Column } from '../../engine/merged/column.js';
+import type { Column } from '../../engine/merged/index.js';
 import type { Unreadable } from '../cells/faults.js';
 import type { TypedTable } from '../cells/typed-rows.js';
 

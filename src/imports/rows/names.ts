@@ -2,10 +2,8 @@
 
 import { HearsayError } from '../../base/errors.js';
 import { listed, show } from '../../base/text/phrases.js';
-import type { Column } from '../../engine/merged/column.js';
-import type { MergedTable } from '../../engine/merged/table.js';
-import type { MergedTables } from '../../engine/merged/tables.js';
-import { importedColumnsOf } from '../../engine/recorded/import-update.js';
+import type { Column, MergedTable, MergedTables } from '../../engine/merged/index.js';
+import { importedColumnsOf } from '../../engine/recorded/index.js';
 import { CLOSENESS, closenessOf, closestTo, matchHeadings, positionOf } from '../cells/headings.js';
 import type { Input, Target } from './input.js';
 import { hasDefault } from './values.js';

@@ -2,10 +2,9 @@
 
 import { HearsayError } from '../../base/errors.js';
 import { alternatives, listed, show } from '../../base/text/phrases.js';
-import type { MergedTable } from '../../engine/merged/table.js';
-import type { MergedTables } from '../../engine/merged/tables.js';
-import { importedColumnsOf } from '../../engine/recorded/import-update.js';
-import { RESERVED_PREFIX } from '../../engine/sql/schema.js';
+import type { MergedTable, MergedTables } from '../../engine/merged/index.js';
+import { importedColumnsOf } from '../../engine/recorded/index.js';
+import { RESERVED_PREFIX } from '../../engine/sql/index.js';
 import type { SqlValue } from '../../platform/ports/database.js';
 import type { Findings } from './findings.js';
 import { Unreadable } from '../cells/faults.js';

@@ -1,6 +1,6 @@
 /** Compares the staged rows with each other and with the cluster's rows: existing keys, duplicates and missing parents. */
 
-import type { MergedTable, Reference } from '../../engine/merged/table.js';
+import type { MergedTable, Reference } from '../../engine/merged/index.js';
 import type { ClusterRows } from './cluster-rows.js';
 import type { Findings } from './findings.js';
 import { describeValues } from './read-inputs.js';

@@ -3,10 +3,9 @@
 import { existsSync, realpathSync } from 'node:fs';
 import { HearsayError } from '../../base/errors.js';
 import { orElse } from '../../base/or-else.js';
-import { JSON_TEXT } from '../../engine/merged/column-kinds.js';
-import { quoted } from '../../engine/sql/schema.js';
-import { openImage } from '../../engine/sqlite/pages/paged-database.js';
-import type { SqlDatabase } from '../../engine/sqlite/sql-database.js';
+import { JSON_TEXT } from '../../engine/merged/index.js';
+import { quoted } from '../../engine/sql/index.js';
+import { openImage, type SqlDatabase } from '../../engine/sqlite/index.js';
 import { fileBytes } from '../../platform/files/file-bytes.js';
 import { reasonOf } from '../../platform/files/remedies.js';
 import { exactJsonIn } from '../cells/json-values.js';

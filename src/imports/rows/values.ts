@@ -1,7 +1,6 @@
 /** Converts the typed values of SQLite and JSON to the types of a table's columns, if no information is lost. */
 
-import type { Column } from '../../engine/merged/column.js';
-import { JSON_TEXT } from '../../engine/merged/column-kinds.js';
+import { type Column, JSON_TEXT } from '../../engine/merged/index.js';
 import { mayBeAbsent } from '../cells/absent-cells.js';
 import { cellTypesOf } from '../cells/cell-types.js';
 import { Unreadable } from '../cells/faults.js';

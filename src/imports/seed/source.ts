@@ -1,7 +1,7 @@
 /** Presents an import's files as a Source of initial data. */
 
 import type { Spool } from '../../base/byte-source.js';
-import { loadSqlJs } from '../../engine/sqlite/sql-engine.js';
+import { loadSqlJs } from '../../engine/sqlite/index.js';
 import type { RecordOptions, Source } from '../../platform/ports/source.js';
 import type { FoundFiles } from '../formats/files.js';
 import { filesOfFolder } from './find.js';

@@ -2,9 +2,8 @@
 
 import type { Spool } from '../../base/byte-source.js';
 import { HearsayError } from '../../base/errors.js';
-import { quoted } from '../../engine/sql/schema.js';
-import { SqlDatabase } from '../../engine/sqlite/sql-database.js';
-import type { SqlEngine } from '../../engine/sqlite/sql-engine.js';
+import { quoted } from '../../engine/sql/index.js';
+import { SqlDatabase, type SqlEngine } from '../../engine/sqlite/index.js';
 import type { ExactValue, SqlRow, SqlValue } from '../../platform/ports/database.js';
 import { titleOf } from '../cells/faults.js';
 import { type FoundFiles, listed, SQLITE_JOURNALS, SQLITE_MAGIC } from '../formats/files.js';

@@ -1,8 +1,8 @@
 /** Knows which files a replica's rows name. It reads the file columns again after a write to their tables, in slices. */
 
 import { HearsayError } from '../../base/errors.js';
-import { type FileColumn, namedFiles, placesNaming } from '../../engine/merged/file-columns.js';
-import { hasSpareNames, isHashSpare, spareFileHashes } from '../../engine/spare/file-hashes.js';
+import { type FileColumn, namedFiles, placesNaming } from '../../engine/merged/index.js';
+import { hasSpareNames, isHashSpare, spareFileHashes } from '../../engine/spare/index.js';
 import { pause } from '../../platform/runtime/retry.js';
 import type { FilesContext } from '../replica/components.js';
 import { hashIn } from './file-ids.js';

@@ -4,7 +4,7 @@ import { existsSync } from 'node:fs';
 import { mkdtemp, readFile, rm, truncate } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { FileColumn } from '../../engine/merged/file-columns.js';
+import type { FileColumn } from '../../engine/merged/index.js';
 import { ifMissing, writeFileAtomically } from '../../platform/files/atomic-file.js';
 import { attempt } from '../../platform/files/remedies.js';
 import type { FilesContext, FilesPart } from '../replica/components.js';

@@ -6,7 +6,7 @@
 import { assert } from '../../base/assert.js';
 import { HearsayError, reasonOf } from '../../base/errors.js';
 import { IMPORT } from '../../base/import-update.js';
-import { BUILT_INS } from '../../engine/execution/built-ins.js';
+import { BUILT_INS } from '../../engine/execution/index.js';
 import type { Visitor } from '../../platform/ports/visitor.js';
 import type { Service } from '../../engine/service/define.js';
 import { show } from '../../base/text/phrases.js';

@@ -2,7 +2,7 @@
 
 import { isAtBranch, isOwnBranch } from '../../frontend/branch.js';
 import type { FrontendState } from '../../frontend/state.js';
-import { isOperatorsUpdate } from '../../engine/execution/built-ins.js';
+import { isOperatorsUpdate } from '../../engine/execution/index.js';
 import type { ClientToFrontend } from '../../wire/messages.js';
 
 /** Takes an operator's request, or a client's update or query. */

@@ -3,10 +3,10 @@
 import { type Claims, NO_CLAIMS } from '../../base/claims.js';
 import { HearsayError } from '../../base/errors.js';
 import { LIMITS } from '../../base/limits.js';
-import { guardedOperationsOf } from '../../engine/execution/built-ins.js';
+import { guardedOperationsOf } from '../../engine/execution/index.js';
 import type { Visitor } from '../../platform/ports/visitor.js';
 import type { Service } from '../../engine/service/define.js';
-import { selectClaims } from '../../engine/contract/permissions.js';
+import { selectClaims } from '../../engine/contract/index.js';
 import type { CallerClaims } from '../../wire/messages.js';
 import type { ClientRequest } from './admission.js';
 

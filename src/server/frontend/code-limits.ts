@@ -6,7 +6,7 @@ import { queryMsWithin } from '../../base/service-limits.js';
 import type { Scheduler } from '../../platform/ports/scheduler.js';
 import type { Watchdog } from '../../platform/ports/watchdog.js';
 import type { Service } from '../../engine/service/define.js';
-import { restoreRealTime } from '../../engine/environment/real-time.js';
+import { restoreRealTime } from '../../engine/environment/index.js';
 import { type SuspectCall, Probation, schemaOverrun } from '../shared/probation.js';
 
 type Code = 'schema' | 'apply';

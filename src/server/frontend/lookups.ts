@@ -11,7 +11,7 @@ import type { WithCaller } from '../../frontend/state.js';
 import type { Scheduler, TimerHandle } from '../../platform/ports/scheduler.js';
 import type { Outside } from '../../engine/contract/contract.js';
 import type { Service } from '../../engine/service/define.js';
-import { isLookFault } from '../../engine/contract/look.js';
+import { isLookFault } from '../../engine/contract/index.js';
 import { VectorTimestamp } from '../../timestamp/vector-timestamp.js';
 import { checkArguments, copyArguments } from '../../wire/arguments.js';
 import type {

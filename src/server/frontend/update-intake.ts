@@ -21,10 +21,9 @@ import {
 } from '../../log/update-form.js';
 import type { CoreLoop } from '../../platform/runtime/core-loop.js';
 import type { LinkId } from '../../platform/runtime/links.js';
-import { BUILT_INS } from '../../engine/execution/built-ins.js';
+import { BUILT_INS, madeBodyOf } from '../../engine/execution/index.js';
 import { BodyMaker, type BodyMakerInit, type Draft, rejected } from './body-maker.js';
 import { runsCodeFor } from './code-limits.js';
-import { madeBodyOf } from '../../engine/execution/update-bodies.js';
 
 type Operation = Pick<OperationDescription, 'ordering' | 'hasCheck' | 'checkConsistency'>;
 

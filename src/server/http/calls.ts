@@ -17,7 +17,7 @@ import type { HttpAnswer, HttpRequest } from '../../platform/ports/transport.js'
 import { ChangingAnswers } from '../../platform/runtime/changing-answers.js';
 import { keyText, readSeen, type Seen, seenText } from '../../platform/runtime/session-text.js';
 import type { Service } from '../../engine/service/define.js';
-import { atTime } from '../../engine/environment/update-time.js';
+import { atTime } from '../../engine/environment/index.js';
 import { learn, needsTrimming } from '../../timestamp/past.js';
 import { laterStamp } from '../../timestamp/stamp.js';
 import { copyArguments } from '../../wire/arguments.js';

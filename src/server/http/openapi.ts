@@ -5,7 +5,7 @@ import type { OperationDescription } from '../../base/operation-description.js';
 import type { Service } from '../../engine/service/define.js';
 import { SQL, STATEMENT_MS } from '../../base/sql-query.js';
 import { STATUS_OF } from './answers.js';
-import { fileColumnsOf } from '../../engine/merged/file-columns.js';
+import { fileColumnsOf } from '../../engine/merged/index.js';
 
 type Json = Readonly<Record<string, unknown>>;
 

@@ -2,17 +2,15 @@
 
 import { join } from 'node:path';
 import { pino } from 'pino';
-import { withLoggedLeftovers } from '../../engine/execution/leftover-log.js';
+import { withLoggedLeftovers } from '../../engine/execution/index.js';
 import { checkingAuthorities } from '../../platform/access/credential-check.js';
 import { placeToListen } from '../../platform/access/key-files.js';
 import { openTls } from '../../platform/access/tls-files.js';
 import { FatalError, HearsayError, thrownText } from '../../base/errors.js';
 import { isName, type Name, NAME_FORM } from '../../base/ids.js';
 import { printable } from '../../base/text/printable.js';
-import { type Undo, undoAll } from '../../engine/environment/replace-global.js';
-import { shieldProcess } from '../../engine/limits/process-state.js';
-import { shielded } from '../../engine/environment/signals.js';
-import { threadWatchdog } from '../../engine/limits/thread-watchdog.js';
+import { shielded, type Undo, undoAll } from '../../engine/environment/index.js';
+import { shieldProcess, threadWatchdog } from '../../engine/limits/index.js';
 import { openDiscovery, SeedList } from '../../platform/discovery/open.js';
 import { dnsNameIn } from '../../platform/discovery/place.js';
 import type { DiscoveryComponents } from '../../platform/discovery/polling.js';

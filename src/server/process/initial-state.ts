@@ -24,7 +24,7 @@ import {
   writeInitialState,
 } from '../storage/initial-state.js';
 import { PACKAGE_ROOT } from '../../platform/package-root.js';
-import { markCurrent } from '../../engine/releases/unconverted-data.js';
+import { markCurrent } from '../../engine/releases/index.js';
 import { inDatabase, initialHashOf, Seeding } from './seeding.js';
 
 /** The folders of initial data that come with the program, by the service's name. */

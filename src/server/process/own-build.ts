@@ -1,7 +1,7 @@
 /** Describes the build of this process (rule A35). */
 
 import type { Service } from '../../engine/service/define.js';
-import type { ServiceBuild } from '../../engine/environment/build.js';
+import type { ServiceBuild } from '../../engine/environment/index.js';
 
 /** Peers compare the offsets at these times, so the times must never change. */
 const WINTER_AND_SUMMER = ['2026-01-15T00:00Z', '2026-07-15T00:00Z'];

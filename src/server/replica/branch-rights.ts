@@ -3,7 +3,7 @@
 import { frontendName, memberOf, type Name, nameOf, type Origin } from '../../base/ids.js';
 import { ZERO_BALLOT } from '../../timestamp/ballot.js';
 import { VectorTimestamp } from '../../timestamp/vector-timestamp.js';
-import { isOperatorsUpdate } from '../../engine/execution/built-ins.js';
+import { isOperatorsUpdate } from '../../engine/execution/index.js';
 import type { Hello, Message, MessageKind } from '../../wire/messages.js';
 import { ANONYMOUS } from '../shared/ask.js';
 

@@ -4,7 +4,7 @@ import { HearsayError } from '../../base/errors.js';
 import type { UpdateBody } from '../../log/record.js';
 import { type CoreMessage, DRIVER_KINDS } from '../../replica/interface/events.js';
 import { type Hello, kindsSent, type Message } from '../../wire/messages.js';
-import type { UpdateBodies } from '../../engine/execution/update-bodies.js';
+import type { UpdateBodies } from '../../engine/execution/index.js';
 
 const ACCEPTED_FROM = {
   client: kindsSent('client > replica'),

@@ -5,7 +5,7 @@ import { REJOIN_CLUSTER } from '../../base/text/damage-remedies.js';
 import { damaged } from '../../base/errors.js';
 import type { MemberId, Origin } from '../../base/ids.js';
 import { orElse } from '../../base/or-else.js';
-import { DECLARATIONS, TABLE_FORMS } from '../../engine/releases/fit/declarations.js';
+import { DECLARATIONS, TABLE_FORMS } from '../../engine/releases/index.js';
 import type { Journal } from '../../platform/ports/journal.js';
 import { REJOIN_REASONS } from '../../replica/interface/events.js';
 import { pack, unpack } from '../../wire/msgpack.js';

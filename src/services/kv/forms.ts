@@ -7,7 +7,7 @@ import { z } from 'zod';
 import { isPlainObject } from '../../base/any-realm.js';
 import { UTF8_BYTES_MAX } from '../../base/bytes.js';
 import type { Json } from '../../engine/contract/contract.js';
-import { declarePlain } from '../../engine/contract/schema-parts.js';
+import { declarePlain } from '../../engine/contract/index.js';
 
 const VALUE_BYTES = 64 * 1024;
 

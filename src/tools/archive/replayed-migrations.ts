@@ -1,11 +1,13 @@
 /** Refuses the replay of an archive if the service's migrations lose values that the archived cluster still had (rules N22, N23). */
 
 import { HearsayError } from '../../base/errors.js';
-import { mergedWritesOf } from '../../engine/recorded/decision.js';
-import { recordingVersionIn } from '../../engine/recorded/format.js';
-import { harmsOfConversions } from '../../engine/releases/fit/converted-rows.js';
-import { type PendingDrop, unwitnessedText } from '../../engine/releases/fit/dropped-values.js';
-import { notedIn } from '../../engine/releases/migrations.js';
+import { mergedWritesOf, recordingVersionIn } from '../../engine/recorded/index.js';
+import {
+  harmsOfConversions,
+  notedIn,
+  type PendingDrop,
+  unwitnessedText,
+} from '../../engine/releases/index.js';
 import type { Service } from '../../engine/service/define.js';
 import type { UpdateBody } from '../../log/record.js';
 import type { StateDatabase } from '../../platform/ports/database.js';

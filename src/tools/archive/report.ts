@@ -3,7 +3,7 @@
 import { shortened } from '../../base/text/phrases.js';
 import { numberOf, type UpdateBody } from '../../log/record.js';
 import { isRecorded } from '../../log/update-form.js';
-import { isBuiltInUpdate } from '../../engine/execution/built-ins.js';
+import { isBuiltInUpdate } from '../../engine/execution/index.js';
 import type { Choice } from './restore-cut.js';
 import { describeTime, isoTime } from './point-in-time.js';
 import { withoutMark } from '../../wire/random-mark.js';

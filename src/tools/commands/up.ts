@@ -28,7 +28,7 @@ import { createToken } from '../../platform/access/create-token.js';
 import { openKeys } from '../../platform/access/key-files.js';
 import { readUserClaims } from '../../platform/access/user-claims.js';
 import type { Service } from '../../engine/service/define.js';
-import { settingsOf } from '../../engine/contract/settings.js';
+import { settingsOf } from '../../engine/contract/index.js';
 import { checkReadiness, spawnChild } from '../cluster/child-process.js';
 import { LocalCluster } from '../cluster/local-cluster.js';
 import {

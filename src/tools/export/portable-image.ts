@@ -1,10 +1,8 @@
 /** Makes a state fit for any SQLite, which could not change or check a table whose index names an unknown collation. */
 
 import type { ByteSource } from '../../base/byte-source.js';
-import { INSTANT } from '../../engine/sql/datetimes.js';
-import { quoted } from '../../engine/sql/schema.js';
-import { openPagedDatabase } from '../../engine/sqlite/pages/paged-database.js';
-import { ScratchStore } from '../../engine/sqlite/pages/scratch-store.js';
+import { INSTANT, quoted } from '../../engine/sql/index.js';
+import { openPagedDatabase, ScratchStore } from '../../engine/sqlite/index.js';
 import type { DiskTransfer } from '../cli/transfer.js';
 
 const INDEXES = "SELECT name FROM sqlite_schema WHERE type = 'index' AND instr(sql, ?)";

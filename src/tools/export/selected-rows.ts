@@ -3,8 +3,8 @@
 import type { ByteSource } from '../../base/byte-source.js';
 import { HearsayError } from '../../base/errors.js';
 import { alternatives, show } from '../../base/text/phrases.js';
-import { quoted, RESERVED_PREFIX } from '../../engine/sql/schema.js';
-import { openScratchDatabase } from '../../engine/sqlite/pages/scratch-database.js';
+import { quoted, RESERVED_PREFIX } from '../../engine/sql/index.js';
+import { openScratchDatabase } from '../../engine/sqlite/index.js';
 import type { StateDatabase } from '../../platform/ports/database.js';
 import { inDatabase, tablesIn } from '../cli/backups.js';
 import type { DiskTransfer } from '../cli/transfer.js';

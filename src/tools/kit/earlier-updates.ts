@@ -4,8 +4,8 @@ import type { Claims } from '../../base/claims.js';
 import { HearsayError } from '../../base/errors.js';
 import type { Random } from '../../base/random.js';
 import type { Database } from '../../platform/ports/database.js';
-import { describeOrphans } from '../../engine/merged/references/orphans.js';
-import { harmsOfConversions } from '../../engine/releases/fit/converted-rows.js';
+import { describeOrphans } from '../../engine/merged/index.js';
+import { harmsOfConversions } from '../../engine/releases/index.js';
 import type { Service } from '../../engine/service/define.js';
 
 /** An update to test. The test chooses its session, stamp and dependencies. */

@@ -5,8 +5,8 @@ import { assert } from '../../base/assert.js';
 import type { StateDatabase } from '../../platform/ports/database.js';
 import type { Environment } from './convergence/variation.js';
 import type { Service } from '../../engine/service/define.js';
-import { noteFormatters } from '../../engine/environment/formatters.js';
-import { openSqlDatabase } from '../../engine/sqlite/sql-database.js';
+import { noteFormatters } from '../../engine/environment/index.js';
+import { openSqlDatabase } from '../../engine/sqlite/index.js';
 import { endsWithin, stepLimitMsOf } from './time-limit.js';
 import { withVariedGlobals } from './varied-globals.js';
 

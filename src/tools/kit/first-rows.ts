@@ -1,9 +1,9 @@
 /** Lets a test begin with plain rows, in place of the service's `seed`. */
 
 import { HearsayError } from '../../base/errors.js';
-import type { MergedDatabase } from '../../engine/contract/table-definition.js';
+import type { MergedDatabase } from '../../engine/contract/index.js';
 import type { Service } from '../../engine/service/define.js';
-import { quoted } from '../../engine/sql/schema.js';
+import { quoted } from '../../engine/sql/index.js';
 import type { Database, SqlValue } from '../../platform/ports/database.js';
 import type { Source } from '../../platform/ports/source.js';
 

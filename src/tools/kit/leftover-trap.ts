@@ -4,17 +4,19 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import { thrownText } from '../../base/errors.js';
 import { faultWords } from '../../base/text/failure-text.js';
 import type { Service } from '../../engine/service/define.js';
-import { type OnDropped, warnerOfDropped } from '../../engine/environment/dropped-refusals.js';
-import { containLeftovers, titleOf } from '../../engine/execution/leftovers.js';
-import { guardProcess } from '../../engine/environment/process-guard.js';
 import {
+  guardProcess,
   intercepted,
   type Method,
+  type OnDropped,
   replaceGlobal,
+  runAs,
+  type ServiceCall,
   sharedChange,
   undoAll,
-} from '../../engine/environment/replace-global.js';
-import { runAs, type ServiceCall } from '../../engine/environment/service-calls.js';
+  warnerOfDropped,
+} from '../../engine/environment/index.js';
+import { containLeftovers, titleOf } from '../../engine/execution/index.js';
 import { LeftoverError } from './convergence/report.js';
 
 const REMEDY =

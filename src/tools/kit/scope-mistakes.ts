@@ -6,10 +6,10 @@ import { Copy } from '../../device/copy.js';
 import { LocalService } from '../../device/local-service.js';
 import { ScopeGuard } from '../../device/scope-guard.js';
 import type { Arguments } from '../../engine/contract/contract.js';
-import { NeedsError, type Part } from '../../engine/merged/needs.js';
+import { NeedsError, type Part } from '../../engine/merged/index.js';
 import type { Service } from '../../engine/service/define.js';
-import { RowReader } from '../../engine/scopes/row-reader.js';
-import type { SqlJs } from '../../engine/sqlite/sql-js.js';
+import { RowReader } from '../../engine/scopes/index.js';
+import type { SqlJs } from '../../engine/sqlite/index.js';
 import type { StateDatabase } from '../../platform/ports/database.js';
 import type { RandomUpdate } from './convergence/kit.js';
 

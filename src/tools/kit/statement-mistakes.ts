@@ -2,16 +2,12 @@
 
 import { getHeapStatistics } from 'node:v8';
 import { NO_CLAIMS } from '../../base/claims.js';
-import type { Shape } from '../../engine/contract/argument-shapes.js';
+import type { Shape } from '../../engine/contract/index.js';
 import type { Arguments } from '../../engine/contract/contract.js';
 import type { Service } from '../../engine/service/define.js';
-import type { OnDropped } from '../../engine/environment/dropped-refusals.js';
-import { containLeftovers } from '../../engine/execution/leftovers.js';
-import { restoreRealTime } from '../../engine/environment/real-time.js';
-import { atTime } from '../../engine/environment/update-time.js';
-import { StatementWarnings } from '../../engine/execution/statement-warnings.js';
-import { openSqlDatabase } from '../../engine/sqlite/sql-database.js';
-import { loadSqlJsModule } from '../../engine/sqlite/sql-js-module.js';
+import { atTime, type OnDropped, restoreRealTime } from '../../engine/environment/index.js';
+import { containLeftovers, StatementWarnings } from '../../engine/execution/index.js';
+import { loadSqlJsModule, openSqlDatabase } from '../../engine/sqlite/index.js';
 import type { StateDatabase } from '../../platform/ports/database.js';
 import type { RandomUpdate } from './convergence/kit.js';
 import type { ProcessEnvironment } from './environment.js';

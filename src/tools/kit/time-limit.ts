@@ -5,9 +5,9 @@ import { createContext, Script } from 'node:vm';
 import { FatalError } from '../../base/errors.js';
 import { LIMITS } from '../../base/limits.js';
 import type { Service } from '../../engine/service/define.js';
-import { restoreRealTime } from '../../engine/environment/real-time.js';
-import { emptyAsyncStack, inAsyncScope } from '../../engine/limits/async-scope.js';
-import { discardSharedModules } from '../../engine/sqlite/sql-engine.js';
+import { restoreRealTime } from '../../engine/environment/index.js';
+import { emptyAsyncStack, inAsyncScope } from '../../engine/limits/index.js';
+import { discardSharedModules } from '../../engine/sqlite/index.js';
 
 const context = createContext({ work: null });
 const script = new Script('work()');

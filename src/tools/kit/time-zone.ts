@@ -1,7 +1,6 @@
 /** Changes the time zone of the process for a while. */
 
-import { realProcess } from '../../engine/environment/real-process.js';
-import type { Undo } from '../../engine/environment/replace-global.js';
+import { realProcess, type Undo } from '../../engine/environment/index.js';
 
 const presentZone = (): string => new Intl.DateTimeFormat().resolvedOptions().timeZone;
 

@@ -1,15 +1,16 @@
 /** Changes the globals that differ between machines, as the table of globals lists them. */
 
 import { env } from 'node:process';
-import { renewFormatters, withDefaultLocale } from '../../engine/environment/formatters.js';
-import { GLOBALS } from '../../engine/environment/globals.js';
-import { realProcess } from '../../engine/environment/real-process.js';
 import {
+  GLOBALS,
   type Method,
+  realProcess,
+  renewFormatters,
   replaceGlobal,
   type Undo,
   undoAll,
-} from '../../engine/environment/replace-global.js';
+  withDefaultLocale,
+} from '../../engine/environment/index.js';
 import { useZone } from './time-zone.js';
 import { LOCALES, type Variation } from './convergence/variation.js';
 

@@ -5,14 +5,15 @@ import { Worker } from 'node:worker_threads';
 import { thrownText } from '../../base/errors.js';
 import { LIMITS } from '../../base/limits.js';
 import type { Service } from '../../engine/service/define.js';
-import { withLoggedLeftovers } from '../../engine/execution/leftover-log.js';
-import { StatementWarnings } from '../../engine/execution/statement-warnings.js';
-import { omitNotices } from '../../engine/limits/long-run-notice.js';
-import { residentOrPeakBytes } from '../../engine/limits/memory-growth.js';
-import { shieldProcess } from '../../engine/limits/process-state.js';
-import { allowMoreMemory, awaitingStorage, shielded } from '../../engine/environment/signals.js';
-import { threadWatchdog } from '../../engine/limits/thread-watchdog.js';
-import { openView } from '../../engine/sqlite/pages/paged-database.js';
+import { StatementWarnings, withLoggedLeftovers } from '../../engine/execution/index.js';
+import {
+  omitNotices,
+  residentOrPeakBytes,
+  shieldProcess,
+  threadWatchdog,
+} from '../../engine/limits/index.js';
+import { allowMoreMemory, awaitingStorage, shielded } from '../../engine/environment/index.js';
+import { openView } from '../../engine/sqlite/index.js';
 import type { EventSink } from '../../platform/ports/event-sink.js';
 import type { ReaderEvent } from '../../platform/ports/readers.js';
 import type { Watchdog } from '../../platform/ports/watchdog.js';

@@ -10,7 +10,7 @@ import { HearsayError, thrownText } from '../../base/errors.js';
 import type { Scheduler } from '../../platform/ports/scheduler.js';
 import { pause } from '../../platform/runtime/retry.js';
 import type { Service } from '../../engine/service/define.js';
-import { settingsOf } from '../../engine/contract/settings.js';
+import { settingsOf } from '../../engine/contract/index.js';
 import type { LocalCluster } from '../cluster/local-cluster.js';
 import type { ClusterPlan } from '../cluster/plan.js';
 import { resetData } from '../cluster/reset.js';

@@ -1,8 +1,7 @@
 /** Describes the tables of an existing SQLite database, and the values that they hold. */
 
-import { MERGED_MARK } from '../../engine/merged/stored-layout.js';
-import { quoted, RESERVED_PREFIX } from '../../engine/sql/schema.js';
-import { type Piece, piecesOf } from '../../engine/sql/syntax.js';
+import { MERGED_MARK } from '../../engine/merged/index.js';
+import { type Piece, piecesOf, quoted, RESERVED_PREFIX } from '../../engine/sql/index.js';
 import type { Database, SqlValue } from '../../platform/ports/database.js';
 
 /** SQLite's storage classes, with the values that need another schema apart. */

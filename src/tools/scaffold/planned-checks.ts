@@ -1,6 +1,6 @@
 /** Translates the CHECK constraints that compare one column with constants into refinements of that column. */
 
-import { nameOf, type Piece } from '../../engine/sql/syntax.js';
+import { nameOf, type Piece } from '../../engine/sql/index.js';
 import type { OldCheck } from './old-schema.js';
 import type { PlannedColumn } from './planned-columns.js';
 

@@ -1,7 +1,6 @@
 /** Turns the tables of an SQLite database into declared tables that accept all their rows. It lists each rule or meaning that they lose. */
 
-import { RESERVED_PREFIX } from '../../engine/sql/schema.js';
-import { callsIn, piecesOf } from '../../engine/sql/syntax.js';
+import { callsIn, piecesOf, RESERVED_PREFIX } from '../../engine/sql/index.js';
 import { rowidIn } from '../../imports/rows/names.js';
 import type { OldForeignKey, OldSchema, OldTable } from './old-schema.js';
 import { refinementsOf } from './planned-checks.js';

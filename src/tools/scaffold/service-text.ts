@@ -1,7 +1,7 @@
 /** Writes the source of a service that has planned tables. */
 
 import { printable } from '../../base/text/printable.js';
-import { listed } from '../../engine/merged/definition-check.js';
+import { listed } from '../../engine/merged/index.js';
 import type { OldObject } from './old-schema.js';
 import type { PlannedColumn } from './planned-columns.js';
 import type { PlannedTable } from './planned-tables.js';

@@ -1,8 +1,8 @@
 /** Checks what can be known of a service before its first call. */
 
 import type { Service } from '../../engine/service/define.js';
-import { quotedTextInSchema } from '../../engine/sql/mistakes.js';
-import { openSqlDatabase } from '../../engine/sqlite/sql-database.js';
+import { quotedTextInSchema } from '../../engine/sql/index.js';
+import { openSqlDatabase } from '../../engine/sqlite/index.js';
 import type { CompiledService } from './compiled.js';
 import { statementWarnings } from './statements.js';
 

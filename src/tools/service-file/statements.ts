@@ -11,12 +11,14 @@ import { thrownText } from '../../base/errors.js';
 import { COMMENT_BEFORE_SEMICOLON, PARAMETERS_AS_LIST } from '../../compat/stored-errors.js';
 import type { Database } from '../../platform/ports/database.js';
 import {
+  hasWord,
   misnumberedParameterIn,
+  piecesOf,
+  quoted,
   quotedTextIn,
   repeatedColumnsIn,
-} from '../../engine/sql/mistakes.js';
-import { quoted } from '../../engine/sql/schema.js';
-import { hasWord, piecesOf, withoutEnding } from '../../engine/sql/syntax.js';
+  withoutEnding,
+} from '../../engine/sql/index.js';
 import { type CompiledService, sourceFinder, sourcePositionText } from './compiled.js';
 
 const NAME = String.raw`[A-Za-z_$][\w$]*`;

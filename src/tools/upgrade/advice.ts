@@ -1,10 +1,8 @@
 /** Finds what the next version of a service must change, now that its data are converted. */
 
 import { listed } from '../../base/text/phrases.js';
-import { isMerged } from '../../engine/releases/merged-migration.js';
-import { quoted, RESERVED_PREFIX } from '../../engine/sql/schema.js';
-import { schemaFaultsOf } from '../../engine/sql/schema-faults.js';
-import { catalogOf } from '../../engine/sql/statement-effects.js';
+import { isMerged } from '../../engine/releases/index.js';
+import { catalogOf, quoted, RESERVED_PREFIX, schemaFaultsOf } from '../../engine/sql/index.js';
 import type { Database } from '../../platform/ports/database.js';
 import type { OldService } from './old-service.js';
 

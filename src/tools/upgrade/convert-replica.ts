@@ -1,7 +1,7 @@
 /** The steps that convert one replica. A repeat after a crash continues with the step that was interrupted (rule N5). */
 
 import { HearsayError } from '../../base/errors.js';
-import { editionIn } from '../../engine/releases/unconverted-data.js';
+import { editionIn } from '../../engine/releases/index.js';
 import { readMetadata, writeMetadata } from '../../server/replica/metadata.js';
 import { hasRunAlready } from '../../server/replica/peer-versions.js';
 import { newNote, readNote, writeNote } from '../../server/replica/rejoin/rejoin-note.js';

@@ -3,8 +3,7 @@
 import { type ByteSource, wholeOf } from '../../base/byte-source.js';
 import { HearsayError } from '../../base/errors.js';
 import { listed } from '../../base/text/phrases.js';
-import { notedIn } from '../../engine/releases/migrations.js';
-import { markConverted } from '../../engine/releases/unconverted-data.js';
+import { markConverted, notedIn } from '../../engine/releases/index.js';
 import type { StateDatabase } from '../../platform/ports/database.js';
 import { openArchive } from '../archive/archive.js';
 import type { Transfer } from '../cli/transfer.js';

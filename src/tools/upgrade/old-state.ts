@@ -2,11 +2,13 @@
 
 import type { ByteSource } from '../../base/byte-source.js';
 import { FatalError, thrownText } from '../../base/errors.js';
-import { notedIn } from '../../engine/releases/migrations.js';
-import { editionIn, markConverted } from '../../engine/releases/unconverted-data.js';
-import { openImage, openPagedDatabase } from '../../engine/sqlite/pages/paged-database.js';
-import { ScratchStore } from '../../engine/sqlite/pages/scratch-store.js';
-import { openSqlDatabase } from '../../engine/sqlite/sql-database.js';
+import { editionIn, markConverted, notedIn } from '../../engine/releases/index.js';
+import {
+  openImage,
+  openPagedDatabase,
+  openSqlDatabase,
+  ScratchStore,
+} from '../../engine/sqlite/index.js';
 import type { StateDatabase } from '../../platform/ports/database.js';
 import { services } from '../../services/registry.js';
 import type { DiskTransfer } from '../cli/transfer.js';

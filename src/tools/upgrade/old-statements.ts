@@ -2,11 +2,16 @@
 
 import { assert } from '../../base/assert.js';
 import type { Ordering } from '../../engine/contract/contract.js';
-import type { GuardHooks, LentDatabase } from '../../engine/guard/statement-guard.js';
-import { DATE_FUNCTIONS, UNPORTABLE_FUNCTIONS } from '../../engine/sql/functions.js';
-import { explain, functionOf } from '../../engine/sql/program.js';
-import { RowOrder } from '../../engine/sql/row-order.js';
-import { callsIn, piecesOf } from '../../engine/sql/syntax.js';
+import type { GuardHooks, LentDatabase } from '../../engine/guard/index.js';
+import {
+  callsIn,
+  DATE_FUNCTIONS,
+  explain,
+  functionOf,
+  piecesOf,
+  RowOrder,
+  UNPORTABLE_FUNCTIONS,
+} from '../../engine/sql/index.js';
 import type { SqlValue, StatementDatabase } from '../../platform/ports/database.js';
 
 export type OldEdition = 1 | 2;

@@ -1,15 +1,16 @@
 /** How `apply` of editions 1 and 2 has decoded the rows of a typed statement. */
 
-import { parsed, type Row } from '../../engine/typed/decode.js';
 import {
   ANY_JSON,
   type Columns,
   type Encoding,
   encodingOfPart,
   isEncoded,
+  type OtherDecoding,
+  parsed,
+  type Row,
   UNKNOWN,
-} from '../../engine/typed/encodings.js';
-import type { OtherDecoding } from '../../engine/typed/run.js';
+} from '../../engine/typed/index.js';
 
 export const OLD_DECODING: OtherDecoding = {
   tracing: {

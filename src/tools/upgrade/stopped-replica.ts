@@ -4,7 +4,7 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { HearsayError } from '../../base/errors.js';
 import { type MemberId, memberIdOf, type Name } from '../../base/ids.js';
-import { markConverted } from '../../engine/releases/unconverted-data.js';
+import { markConverted } from '../../engine/releases/index.js';
 import { openStateIn } from '../../engine/sqlite/pages/state-places.js';
 import { SnapshotFiles } from '../../platform/journal/level-journal.js';
 import type { StateDatabase } from '../../platform/ports/database.js';

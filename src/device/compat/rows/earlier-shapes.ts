@@ -4,9 +4,7 @@
  */
 
 import { digestOf } from '../../../base/digest.js';
-import type { Scope } from '../../../engine/merged/scope.js';
-import { sentTableOf } from '../../../engine/merged/sent-layout.js';
-import type { MergedTable } from '../../../engine/merged/table.js';
+import { type MergedTable, type Scope, sentTableOf } from '../../../engine/for-devices.js';
 
 /** A scope as an earlier page has declared it. */
 export type DeclaredScope = Pick<Scope, 'name' | 'tables' | 'layout'>;

@@ -3,8 +3,7 @@
 import { headingOf, rowListOf, type RowTexts } from '../../../base/rows/row-list.js';
 import { ID_DIGITS } from '../../../base/rows/row-set.js';
 import type { RowValue } from '../../../base/rows/rows-query.js';
-import { valueNamer } from '../../../engine/merged/sent-layout.js';
-import type { ScopeTable } from '../../../engine/merged/scope.js';
+import { type ScopeTable, valueNamer } from '../../../engine/for-devices.js';
 import type { ImageSchema } from '../../group-schema.js';
 import { type Image, keyInGroup, type Step } from '../../storage/row-changes.js';
 import type { DeclaredScope } from './earlier-shapes.js';

@@ -1,7 +1,7 @@
 /** Lends a group the rows that release 0.3.0 has stored for one of its scopes (rule A45). */
 
 import type { ScopeLayouts } from '../../../base/rows/rows-query.js';
-import type { Scope } from '../../../engine/merged/scope.js';
+import type { Scope } from '../../../engine/for-devices.js';
 import type { CachedAnswer } from '../../../offline/log/state.js';
 import type { Step } from '../../storage/row-changes.js';
 import { type LentLog, RowLog } from '../../storage/row-log.js';

@@ -3,7 +3,7 @@
  * passed no check.
  */
 
-import { orphansSqlOf } from '../../../engine/merged/references/orphans.js';
+import { orphansSqlOf } from '../../../engine/merged/index.js';
 import type { DuplicatesReport, OrphansReport } from '../../../wire/status.js';
 import { type SearchContext, SlicedSearch } from './sliced-search.js';
 

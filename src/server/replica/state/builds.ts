@@ -1,7 +1,7 @@
 /** Compares this replica's build with that of its previous start, and with those of its peers (rule A35). */
 
 import { span } from '../../../base/text/phrases.js';
-import { differencesOf, type ServiceBuild } from '../../../engine/environment/build.js';
+import { differencesOf, type ServiceBuild } from '../../../engine/environment/index.js';
 import type { UpdateBody } from '../../../log/record.js';
 import { isRecorded } from '../../../log/update-form.js';
 import type { LinkId } from '../../../platform/runtime/links.js';

@@ -1,6 +1,6 @@
 /** Counts the runs of watched queries that follow a whole table, and logs each such query once, with its remedy. */
 
-import { SPARE_NAMES } from '../../../engine/spare/storage.js';
+import { SPARE_NAMES } from '../../../engine/spare/index.js';
 import type { WholeTableRead } from '../../../platform/ports/database.js';
 import type { EventSink } from '../../../platform/ports/event-sink.js';
 

@@ -1,7 +1,6 @@
 /** Reports the rows that the conversions of this start have harmed (rule N22). */
 
-import { harmsOfConversions } from '../../../engine/releases/fit/converted-rows.js';
-import type { TableForms } from '../../../engine/releases/fit/declarations.js';
+import { harmsOfConversions, type TableForms } from '../../../engine/releases/index.js';
 import type { ReplicaComponents } from '../components.js';
 import type { Finding } from './finding.js';
 

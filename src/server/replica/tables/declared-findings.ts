@@ -1,13 +1,14 @@
 /** Compares this build's tables with the declarations under which the rows may have been written (rule N18). */
 
 import { digestOf } from '../../../base/digest.js';
-import { formsIn, type TableForms } from '../../../engine/releases/fit/declarations.js';
 import {
   type DeclaredTables,
+  formsIn,
   type Misfit,
   rowsNamed,
-} from '../../../engine/releases/fit/declared-tables.js';
-import { sharedDefaultIn } from '../../../engine/releases/fit/shared-defaults.js';
+  sharedDefaultIn,
+  type TableForms,
+} from '../../../engine/releases/index.js';
 import type { Database } from '../../../platform/ports/database.js';
 import type { Finding } from './finding.js';
 

@@ -1,9 +1,12 @@
 /** Migrates the tables at a start, and logs what the release means for other builds (rule N15). */
 
-import { addedConstraints, constraintsIn } from '../../../engine/releases/constraints.js';
-import { notedIn } from '../../../engine/releases/migrations.js';
-import { floorIn } from '../../../engine/releases/rollback/releases.js';
-import { spareReportOf } from '../../../engine/spare/summary.js';
+import {
+  addedConstraints,
+  constraintsIn,
+  floorIn,
+  notedIn,
+} from '../../../engine/releases/index.js';
+import { spareReportOf } from '../../../engine/spare/index.js';
 import type { ReplicaComponents } from '../components.js';
 
 type Init = Pick<ReplicaComponents, 'database' | 'service' | 'sink'>;

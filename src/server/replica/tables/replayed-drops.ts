@@ -3,7 +3,7 @@
  * kill, the build with the drop replays both kinds.
  */
 
-import type { DroppedAfter } from '../../../engine/execution/dropped-writes.js';
+import type { DroppedAfter } from '../../../engine/execution/index.js';
 import { bodiesIn } from '../../../log/forced-log.js';
 import { numberOf, type UpdateBody, updatesIn } from '../../../log/record.js';
 import type { Journal } from '../../../platform/ports/journal.js';

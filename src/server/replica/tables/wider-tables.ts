@@ -3,7 +3,7 @@
  * it stands, because the put would reset those columns (rule N24).
  */
 
-import type { WriteLayout } from '../../../engine/recorded/layout.js';
+import type { WriteLayout } from '../../../engine/recorded/index.js';
 import type { LinkId } from '../../../platform/runtime/links.js';
 import { isBranch } from '../../../replica/questions.js';
 import type { ReplicaContext } from '../components.js';

@@ -6,9 +6,8 @@
 import { FatalError } from '../../../base/errors.js';
 import { LIMITS } from '../../../base/limits.js';
 import type { Service } from '../../../engine/service/define.js';
-import type { UnjudgedUpdate } from '../../../engine/execution/update-bodies.js';
-import type { SlowOperations } from '../../../engine/limits/slow-operations.js';
-import type { Supervisor } from '../../../engine/limits/supervisor.js';
+import type { UnjudgedUpdate } from '../../../engine/execution/index.js';
+import type { SlowOperations, Supervisor } from '../../../engine/limits/index.js';
 import type { Scheduler } from '../../../platform/ports/scheduler.js';
 import type { Query } from '../../../wire/messages.js';
 import type { ServiceState } from '../state/service-state.js';

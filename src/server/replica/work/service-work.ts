@@ -3,9 +3,8 @@
 import type { ReplicaContext } from '../components.js';
 import { LongQueries } from './long-queries.js';
 import { QueryRunner } from './query-runner.js';
-import type { SlowOperations } from '../../../engine/limits/slow-operations.js';
+import type { SlowOperations, Supervisor } from '../../../engine/limits/index.js';
 import type { Standings } from './standings.js';
-import type { Supervisor } from '../../../engine/limits/supervisor.js';
 import { Verdicts } from './verdicts.js';
 import { WorkQueue, type WorkQueueInit } from './work-queue.js';
 import type { ProblemLog } from '../../../platform/runtime/problem-log.js';

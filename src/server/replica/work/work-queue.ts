@@ -7,7 +7,7 @@
 import { FatalError, HearsayError } from '../../../base/errors.js';
 import { LIMITS } from '../../../base/limits.js';
 import { storeOf } from '../../../base/session-owner.js';
-import { decodeDecision } from '../../../engine/recorded/decision.js';
+import { decodeDecision } from '../../../engine/recorded/index.js';
 import { numberOf, type UpdateBody } from '../../../log/record.js';
 import { formOfBody, isRecorded } from '../../../log/update-form.js';
 import type { ForcedResult } from '../../../log/results-table.js';
@@ -19,9 +19,8 @@ import type { UpdateMark } from '../../../wire/messages/overrun.js';
 import type { PeerVersions } from '../peer-versions.js';
 import type { ServiceState } from '../state/service-state.js';
 import type { QueryRunner } from './query-runner.js';
-import type { SlowOperations } from '../../../engine/limits/slow-operations.js';
+import type { Overrun, SlowOperations, Supervisor } from '../../../engine/limits/index.js';
 import { keyOf, type Standings } from './standings.js';
-import type { Overrun, Supervisor } from '../../../engine/limits/supervisor.js';
 import type { Verdicts } from './verdicts.js';
 import { isRowCheck } from '../../../replica/questions.js';
 

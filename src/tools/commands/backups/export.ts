@@ -14,13 +14,13 @@ import {
 import { oneOf, valueType } from '../../../platform/flags/values.js';
 import { cursorOfSnapshot } from '../../../wire/history/cursor.js';
 import { decodeSnapshot } from '../../../server/replica/disk/snapshot.js';
-import { fileColumnsOf, namedFiles } from '../../../engine/merged/file-columns.js';
+import { fileColumnsOf, namedFiles } from '../../../engine/merged/index.js';
 import type { Service } from '../../../engine/service/define.js';
 import { patiently } from '../../../server/files/patience.js';
 import { exportsOf } from '../../../services/csv/exports.js';
-import { spareReportOf } from '../../../engine/spare/summary.js';
+import { spareReportOf } from '../../../engine/spare/index.js';
 import { makeDirectory, writeFileAtomically } from '../../../platform/files/atomic-file.js';
-import { liveImage } from '../../../engine/sqlite/space/live-image.js';
+import { liveImage } from '../../../engine/sqlite/index.js';
 import { loadRestorePoint, POINT_FLAGS, type RestorePoint } from '../../archive/restore-point.js';
 import {
   ALLOW_STALE,

@@ -8,7 +8,7 @@ import type { Claims } from '../../../base/claims.js';
 import type { SessionId } from '../../../base/ids.js';
 import type { Random } from '../../../base/random.js';
 import type { Arguments, Ordering } from '../../../engine/contract/contract.js';
-import { timeOfStamp } from '../../../engine/environment/update-time.js';
+import { timeOfStamp } from '../../../engine/environment/index.js';
 import { type Stamp, stampText } from '../../../timestamp/stamp.js';
 import type { Promises } from './promises.js';
 import type { Variation } from './variation.js';

@@ -1,15 +1,18 @@
 /** Records an update of a history, as its front end or the primary would (rules N2, N6, N9 and N10). */
 
 import { assert } from '../../../base/assert.js';
-import { during, type RunContext } from '../../../engine/contract/apply-context.js';
-import { isReturnedRefusal } from '../../../engine/contract/returned-values.js';
-import { timeOfStamp } from '../../../engine/environment/update-time.js';
-import { encodeRefusal, withSharedTexts } from '../../../engine/recorded/decision.js';
-import { expectFitting } from '../../../engine/execution/record-call.js';
-import type { Recording } from '../../../engine/service/recording.js';
+import { during, isReturnedRefusal, type RunContext } from '../../../engine/contract/index.js';
+import { timeOfStamp } from '../../../engine/environment/index.js';
+import {
+  encodeRefusal,
+  TrialState,
+  TriedUpdate,
+  withSharedTexts,
+} from '../../../engine/recorded/index.js';
+import { expectFitting } from '../../../engine/execution/index.js';
+import type { Recording } from '../../../engine/service/index.js';
 import type { UpdateBody } from '../../../log/record.js';
 import type { StateDatabase } from '../../../platform/ports/database.js';
-import { TrialState, TriedUpdate } from '../../../engine/recorded/trial-state.js';
 import { laterStamp, ZERO_STAMP } from '../../../timestamp/stamp.js';
 import { type History, type HistoryUpdate, partsOfStamp } from './history.js';
 

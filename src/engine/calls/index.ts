@@ -1,0 +1,3 @@
+/** The door to logged calls. */
+
+export { acceptsMark } from './marked-updates.js';

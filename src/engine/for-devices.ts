@@ -1,0 +1,43 @@
+/** The parts of the engine that a device runs. Neither they nor their imports may use Node.js. */
+
+export { applyContextOf, during } from './contract/apply-context.js';
+export { ArgumentCheck } from './contract/argument-check.js';
+export { GeneratedValues } from './contract/generated-values.js';
+export { checkedAnswer, serviceBug } from './contract/returned-values.js';
+export { RoundedIntegers } from './contract/rounded-integers.js';
+export { atTime } from './environment/update-time.js';
+export { StatementGuard, STATEMENTS_MAX } from './guard/statement-guard.js';
+export { KINDS } from './merged/column-kinds.js';
+export { datetimeTablesOf } from './merged/datetime-columns.js';
+export { markOfName, type Name, nameAcross } from './merged/name-history.js';
+export { hasNeeds, isLocal, neededBy, type Part, partsIn, storedOf } from './merged/needs.js';
+export { parentsOf } from './merged/references/parents.js';
+export { Scope, scopesOf, type ScopeTable } from './merged/scope.js';
+export {
+  exactly,
+  haveLikeKeys,
+  isRedefined,
+  markOf,
+  sentTableOf,
+  valueNamer,
+} from './merged/sent-layout.js';
+export { indexesOf, listOf } from './merged/stored-layout.js';
+export { MergedTable, type RowKey } from './merged/table.js';
+export { type Logging, TableWriter } from './merged/table-writer.js';
+export { type MergedTables, mergedTablesOf } from './merged/tables.js';
+export { duplicateAfter } from './merged/unique.js';
+export { type MergedWrite, writePlainly } from './merged/write.js';
+export { missingIn, needsIn } from './recorded/needed-rows.js';
+export { declaresCreates, isPredicted, RowMarks } from './recorded/row-marks.js';
+export type { DatetimeTable } from './sql/datetimes.js';
+export { rowsAsArrays } from './sql/rows-as-arrays.js';
+export { wordsOf } from './sql/schema.js';
+export { LocalQueries } from './sql/tied-rows.js';
+export { type Footprint, footprintOf } from './sqlite/ranges/footprint.js';
+export { Layouts } from './sqlite/ranges/layouts.js';
+export { SideReader } from './sqlite/ranges/side-reader.js';
+export type { Access, ColumnOrigin, Source } from './sqlite/ranges/value-flow.js';
+export type { BareConnection } from './sqlite/sql-connection.js';
+export { connectionTo, type SqlJs, startSqlJs, withCollations } from './sqlite/sql-js.js';
+export { pragmasWith, SqlRunner } from './sqlite/sql-runner.js';
+export { wasm } from './sqlite/webassembly.js';

@@ -1,0 +1,23 @@
+/** The door to the declared tables. */
+
+export type { Column } from './column.js';
+export { JSON_TEXT } from './column-kinds.js';
+export { listed } from './definition-check.js';
+export { keyColumnsOf } from './description.js';
+export {
+  type FileColumn,
+  fileColumnsOf,
+  fileIdOf,
+  namedFiles,
+  placesNaming,
+} from './file-columns.js';
+export { placeIn } from './file-query.js';
+export { localQueriesOf, NeedsError, type Part } from './needs.js';
+export { RECENT_WRITES } from './recent-writes.js';
+export { countOrphans, describeOrphans, orphansSqlOf } from './references/orphans.js';
+export { Scope } from './scope.js';
+export { listOf, MERGED_MARK } from './stored-layout.js';
+export { MergedTable, type Reference } from './table.js';
+export { TableWriter } from './table-writer.js';
+export { type MergedTables, mergedTablesOf } from './tables.js';
+export { countDuplicates, type UniqueList } from './unique.js';

@@ -1,0 +1,7 @@
+/** The door to loading and seeding a service, beside `defineService`. */
+
+export { fillTables } from './fill-tables.js';
+export { expectFoundable } from './founding.js';
+export { checkedService } from './own-release.js';
+export type { Recording } from './recording.js';
+export { withReplayer } from './replaying.js';
