@@ -29,9 +29,9 @@ function rulesOf(page: string): string[] {
 /** Expands a cell of the index, such as "A1 to A3, B". */
 const listedIn = (cell: string): string[] =>
   cell.split(', ').flatMap((entry) => {
-    const [, first, last] = /^A(\d+) to A(\d+)$/.exec(entry)?.map(Number) ?? [];
+    const [, first, last] = /^[AN](\d+) to [AN](\d+)$/.exec(entry)?.map(Number) ?? [];
     if (first === undefined || last === undefined) return captured(entry, /^([A-P]\d*)/g);
-    return Array.from({ length: last - first + 1 }, (_, index) => `A${first + index}`);
+    return Array.from({ length: last - first + 1 }, (_, index) => `${entry[0]}${first + index}`);
   });
 
 describe('the rule book', () => {
@@ -54,11 +54,11 @@ describe('the rule book', () => {
       posix.join('docs/internals', ...captured(link, /\((.*)\)/g)),
       listedIn(rules).sort(),
     ]);
-    // The index lists a chapter by its letter. Only chapter A is spread over several pages.
+    // The index lists a chapter by its letter. It lists a rule by its number if the rule's page lacks that letter.
     const actual = PAGES.map((page) => [
       page,
       rulesOf(page)
-        .filter((name) => name.length === 1 || name.startsWith('A'))
+        .filter((name, _, all) => name.length === 1 || !all.includes(name.charAt(0)))
         .sort(),
     ]);
     expect(Object.fromEntries(listed)).to.deep.equal(Object.fromEntries(actual));

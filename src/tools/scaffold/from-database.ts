@@ -104,7 +104,7 @@ const readme = (name: string, importLine: string): string => `# ${name}
     npm install
     npm run dev    # 3 replicas that reload at each save; the console is at http://127.0.0.1:7100/
 
-\`${name}.js\` is the service. Review its tables and comments first, because a key or a type cannot change once there are data.
+\`${name}.js\` is the service. Review its tables and comments first, because a key cannot change once there are data.
 Then import the rows, in a second terminal:
 
     ${importLine}

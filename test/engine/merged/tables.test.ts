@@ -352,7 +352,7 @@ describe('the migration of a merged table', () => {
           .nullable()
           .default(() => Date.now()),
       }),
-      'title cannot change its type': withColumns({ title: z.int() }),
+      'title changes its type, or becomes required': withColumns({ title: z.int() }),
       'firstDefaults: { done: false }': withColumns({ done: z.boolean().default(true) }),
       'DROP COLUMN title': withTasks({ columns: { done: TASKS.columns.done } }),
       'there:  create table notes': { tables: { tasks: TASKS } },

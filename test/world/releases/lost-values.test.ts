@@ -76,6 +76,15 @@ describe('a release that could lose values', function () {
       expect(members.rowsAt('rm-1', 'rows')).to.deep.equal([{ id: 1, cents: 250 }]);
     });
 
+    it('can follow a version that gives a required column a default, and so stops no earlier build', async () => {
+      const columns = { phone: z.string().default('') };
+      members = await Members.start(build(1, rowsWith({ phone: z.string() })), 2);
+      const unused = build(1, { rows: { key, columns, firstDefaults: { phone: undefined } } });
+      expect(await members.release('rm-2', unused)).to.equal('');
+      await members.put('rm-2', 'rows', { id: 1 });
+      expect(members.rowsAt('rm-1', 'rows')).to.deep.equal([{ id: 1, phone: '' }]);
+    });
+
     it('runs if the column has no values', async () => {
       members = await Members.start(FIRST, 1);
       await members.put('rm-1', 'rows', { id: 1 });
