@@ -33,21 +33,24 @@ export class WiderTables implements DriverPart {
 
   onLinkDown(link: LinkId): void {
     this.#sent.delete(link);
+    if (isBranch(this.#context.state)) this.review(link);
   }
 
-  /** Tells each front end what has changed for it. */
-  review(): void {
+  /** Tells each front end what has changed for it. The core may still list a link that has just `ended`. */
+  review(ended?: LinkId): void {
     const { state, links, service } = this.#context;
     const peers = this.#peers;
     this.#learn();
     // A branch without its link cannot know what the office has released.
     const isCutOff =
-      isBranch(state) && [...state.membersAndLearners.values()].every(({ link }) => link === null);
+      isBranch(state) &&
+      [...state.membersAndLearners.values()].every(({ link }) => link === null || link === ended);
     this.own = this.#widerThan(service.engine.service.recording.layout);
     for (const link of state.frontends.keys()) {
       const { signature, versions } = peers.at(link) ?? {};
       const layout = signature?.layout;
-      if (layout === undefined || (versions?.protocol ?? 0) < SINCE_PROTOCOL) continue;
+      if (link === ended || layout === undefined || (versions?.protocol ?? 0) < SINCE_PROTOCOL)
+        continue;
       const tables = isCutOff ? Object.keys(layout.tables) : this.#widerThan(layout);
       if (tables.join() === (this.#sent.get(link) ?? '')) continue;
       this.#sent.set(link, tables.join());
