@@ -6,7 +6,7 @@ import type { OperationDescription } from './operation-description.js';
 export const IMPORT: OperationDescription = {
   name: '!import',
   kind: 'update',
-  about: 'Adds the rows whose keys are missing, for administrators',
+  about: 'Adds missing rows, or corrects existing rows, for administrators',
   arguments: [
     { name: 'tables', reads: 'json', type: 'a list of { name, rows }', required: true, about: '' },
   ],
@@ -17,10 +17,27 @@ export const IMPORT: OperationDescription = {
   administrator: true,
 };
 
+/** For some lists of rows, by their digests, how many of their rows an import has passed. */
+export type ImportProgress = Readonly<Record<string, number>>;
+
+/** Only `rows` is known to protocol 12, whose members reject the other entries instead of misreading them. */
+export type ImportEntry = { readonly name: string } & (
+  | /** Rows to add. A row is what `db.ensure` takes, and may also have its counters. */
+  { readonly rows: readonly unknown[] }
+  /** Rows to add, with their values as SQLite stores them. */
+  | { readonly stored: readonly unknown[]; readonly mayLackParents?: boolean }
+  /** Stored values for existing rows. With `offset`, each text continues that many characters of the present text. */
+  | {
+      readonly changes: readonly unknown[];
+      readonly mayLackParents?: boolean;
+      readonly offset?: number;
+    }
+);
+
 export type ImportArguments = {
-  /** A row is what `db.ensure` takes, and may also have its counters. */
-  readonly tables: readonly { readonly name: string; readonly rows: readonly unknown[] }[];
+  readonly tables: readonly ImportEntry[];
+  readonly done?: ImportProgress;
 };
 
-/** The number of added rows for each entry of `tables`. */
-export type ImportResult = { readonly added: readonly number[] };
+/** `added` has the number of written rows for each entry of `tables`. */
+export type ImportResult = { readonly added: readonly number[]; readonly done?: ImportProgress };

@@ -56,6 +56,8 @@ export const LIMITS = {
   importFaults: 20,
   /** One row of an imported text file. Beyond: the import is refused. */
   importRowBytes: 16 * 1024 * 1024,
+  /** The imported tables whose progress the cluster remembers. Beyond: a repeat of the oldest adds its removed rows again. */
+  importsRemembered: 1000,
   /**
    * Names, keywords and operators in its statement. Each can take 200 bytes of SQLite's stack, whose overflow at 512
    * KiB is silent. Beyond: TOO_LARGE.

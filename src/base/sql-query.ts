@@ -37,7 +37,8 @@ export type SqlCell =
 
 /** The `columns` of `table` hold the `key` of a row in `parent`. */
 export type SqlReference = Readonly<
-  Record<'table' | 'parent', string> & Record<'columns' | 'key', readonly string[]>
+  Record<'table' | 'parent', string> &
+    Record<'columns' | 'key', readonly string[]> & { cascades?: true }
 >;
 
 export type SqlAnswer = {

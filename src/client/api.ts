@@ -344,8 +344,12 @@ export interface BackupClient extends ExperimentClient {
   readonly cluster: Pick<ClusterIdentity, 'clusterId' | 'service' | 'schemaHash'> | null;
   /** Whether its front end belongs to a branch. */
   readonly isAtBranch?: boolean;
-  /** Returns the next piece of a snapshot of the replica `name`. If `resume` is null, a new download starts. */
-  snapshotPart(name: string, resume: GetBackup['resume']): Promise<BackupPart>;
+  /** Returns the next piece of a snapshot of the replica `name`. If `resume` is null, a new download starts. `rows` asks only for its tables. */
+  snapshotPart(
+    name: string,
+    resume: GetBackup['resume'],
+    rows?: GetBackup['rows'],
+  ): Promise<BackupPart>;
   /** `frontend` as a URL of HTTP. */
   readonly httpUrl: string | null;
   /** Sends one request for a piece of a file. */

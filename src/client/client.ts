@@ -305,9 +305,13 @@ export class SessionClient implements ConsoleClient, BackupClient {
     return this.#ask<Disturbed>((requestId) => ({ ...known, requestId }));
   }
 
-  async snapshotPart(name: string, resume: GetBackup['resume']): Promise<BackupPart> {
+  async snapshotPart(
+    name: string,
+    resume: GetBackup['resume'],
+    rows?: GetBackup['rows'],
+  ): Promise<BackupPart> {
     const part = { kind: 'get-backup', name: nameOf(name), resume, isStreamed: true } as const;
-    return this.#ask((requestId) => ({ ...part, requestId }));
+    return this.#ask((requestId) => ({ ...part, ...(rows && { rows }), requestId }));
   }
 
   async askFile(request: ClientFile | StoredFile): Promise<FileReply> {

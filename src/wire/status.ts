@@ -65,6 +65,8 @@ export interface MemberStatus extends ProcessVersions {
   } | null;
   /** Present if the member's service has a file column. */
   readonly files?: FilesReport;
+  /** The member's `--quota`, and the size of its state. Absent if it has no quota. */
+  readonly quota?: { readonly bytes: number; readonly usedBytes: number };
   /** The member's data disk; null if unknown. At the level `full` the member refuses updates that add data. */
   readonly disk?: {
     readonly level: 'ok' | 'low' | 'full';

@@ -54,5 +54,18 @@ export const firm = defineService({
       args: z.object({ id, email: z.email() }),
       apply: (db, args) => db.patch('people', { id: args.id }, { email: args.email }),
     },
+    remove: {
+      ordering: 'forced',
+      args: z.object({ table: z.enum(['notes', 'people']), id: z.int() }),
+      apply: (db, { table, id }) => db.remove(table, { id }),
+    },
+    patch: {
+      ordering: 'forced',
+      args: z.object({
+        id: z.int(),
+        changes: z.object({ name: z.string(), tags: z.array(z.string()) }).partial(),
+      }),
+      apply: (db, { id, changes }) => db.patch('items', { shop: 'a', id }, changes),
+    },
   },
 });

@@ -6,6 +6,9 @@ import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { gzipSync } from 'node:zlib';
 import { expect } from 'chai';
+import { HearsayError } from '../../src/base/errors.js';
+import { runningCluster } from '../../src/imports/rows/destination.js';
+import { importRows } from '../../src/imports/rows/import-rows.js';
 import { IMPORT } from '../../src/base/import-update.js';
 import { LIMITS } from '../../src/base/limits.js';
 import { runSql } from '../../src/client/admin/sql.js';
@@ -70,6 +73,12 @@ describe('hearsay import into a running cluster', () => {
     const ended = await run(name, ...words);
     expect(ended.status, ended.stderr).to.equal(0);
     return ended;
+  }
+
+  async function edit(operation: string, args: Parameters<Client['update']>[1]): Promise<void> {
+    const editor = await connect(cluster.frontends, { user: 'editor' });
+    await editor.update(operation, args);
+    await editor.close();
   }
 
   const rowsOf = async (sql: string) => (await runSql(admin, sql)).rows;
@@ -326,6 +335,175 @@ describe('hearsay import into a running cluster', () => {
     expect(await rowsOf('SELECT count(*), sum(views) FROM items')).to.deep.equal([[3000, 6000]]);
   });
 
+  it('brings back no row that was removed since an earlier run, unless --again asks for it', async () => {
+    await start();
+    write('old/notes.csv', 'id,text\n1,a\n2,b\n');
+    write('old/people.csv', 'id,email,boss\n1,a@a.org,2\n2,b@a.org,\n');
+    await imported('old');
+    for (const table of ['notes', 'people']) await edit('remove', { table, id: 1 });
+    write('old/notes.csv', 'id,text\n1,corrected\n2,b\n');
+    for (const flags of [[], ['--replace']])
+      expect(
+        (await imported('old', ...flags)).stdout.match(/added 0 rows.*1 row removed since/g),
+      ).to.have.length(2);
+    expect(await rowsOf('SELECT id FROM notes UNION ALL SELECT id FROM people')).to.deep.equal([
+      [2],
+      [2],
+    ]);
+    expect((await imported('old', '--again')).stdout.match(/added 1 row,/g)).to.have.length(2);
+  });
+
+  it('corrects the columns that a file has with --replace, and counts that first with --dry-run', async () => {
+    await start();
+    await imported(
+      write('people.csv', 'id,email,boss,visits\n1,a@a.org,,3\n2,b@a.org,1,4\n3,c@a.org,1,5\n'),
+    );
+    const people = () => rowsOf('SELECT id, email, boss, visits FROM people ORDER BY id');
+    const before = await people();
+    const { said } = await run(
+      write('people.jsonl', '{"id":1,"email":"b@a.org"}\n{"id":2,"boss":9}\n{"id":4,"boss":1}'),
+      '--replace',
+    );
+    expect(said.join('\n'))
+      .to.contain('line 1: email must be unique, but another row in the cluster')
+      .and.to.contain('line 2: boss 9 refers to no row')
+      .and.to.contain('line 3: no row has this key, and a new row needs email');
+    write('people.csv', 'id,boss,visits\n1,3,3\n2,,1\n3,1,5\n');
+    expect((await imported('people.csv', '--replace', '--dry-run')).stdout).to.equal(
+      'people: would add 0 rows, change 2 rows, skip 1 equal row\n',
+    );
+    expect(await people()).to.deep.equal(before);
+    expect((await imported('people.csv', '--replace')).stdout).to.equal(
+      'people: added 0 rows, changed 2 rows, skipped 1 equal row\n',
+    );
+    await imported(
+      write('people.jsonl', '{"id":3,"email":"new@a.org"}\n{"id":4,"email":"d@a.org"}'),
+      '--replace',
+    );
+    expect(await people()).to.deep.equal([
+      [1, 'a@a.org', 3, 3],
+      [2, 'b@a.org', null, 1],
+      [3, 'new@a.org', 1, 5],
+      [4, 'd@a.org', null, 0],
+    ]);
+  });
+
+  it('moves a row that fits into no update, also after an interruption between its pieces', async () => {
+    await start();
+    await imported(write('items.csv', 'shop,id\na,1\na,2\n'));
+    const long = { name: `x${'🍵'.repeat(30_000)}`, tags: Array<string>(22_000).fill('"') };
+    for (const [column, value] of Object.entries(long))
+      await edit('patch', { id: 1, changes: { [column]: value } });
+    const items = () => rowsOf('SELECT * FROM items');
+    const before = await items();
+    await runCommand('export', join(folder, 'out'), '--frontend', cluster.frontends.join());
+    await admin.close();
+    await cluster.close();
+    await start();
+    const destination = runningCluster(admin, firm.name);
+    let updates = 0;
+    const send: typeof destination.send = (args) =>
+      ++updates > 2 ? Promise.reject(new HearsayError('TIMEOUT', 'lost')) : destination.send(args);
+    const request = { path: join(folder, 'out'), service: firm, notation: {}, renames: [] };
+    const interrupted = importRows({ ...destination, send }, request, {
+      folder,
+      print() {},
+      showing: (_, work) => work(async () => {}),
+    });
+    expect(await failureOf(interrupted)).to.contain('a repeat continues there');
+    expect(await items())
+      .to.have.length(1)
+      .and.not.deep.equal(before.slice(0, 1));
+    await imported('out');
+    expect(await items()).to.deep.equal(before);
+  });
+
+  it('asks what the values of a changed export are, if a schema would convert them', async () => {
+    await start();
+    await imported(write('items.csv', 'shop,id,code\na,1,AB\n'));
+    await runCommand(
+      'export',
+      join(folder, 'out'),
+      '--format',
+      'csv',
+      '--frontend',
+      cluster.frontends.join(),
+    );
+    const correct = (code: string, ...flags: string[]) =>
+      run(write('out/items.csv', `shop,id,code\na,1,${code}\n`), '--replace', ...flags);
+    expect((await correct('CD')).stdout).to.contain('changed 1 row');
+    expect((await correct('ef')).said[0]).to.match(
+      /code is "ef", which its schema makes "EF".*--values stored or --values input/,
+    );
+    for (const [values, code] of [
+      ['stored', 'ef'],
+      ['input', 'EF'],
+    ] as const) {
+      await correct('ef', '--values', values);
+      expect(await rowsOf('SELECT code FROM items')).to.deep.equal([[code]]);
+    }
+  });
+
+  it('writes nothing if the rows would fill the quota', async () => {
+    await start({ quotaBytes: 1024 * 1024 });
+    const notes = (count: number) =>
+      write('notes.csv', `id,text\n${lines(count, (id) => `${id},note`)}`);
+    expect((await run(notes(5000))).said.at(-1)).to.match(
+      /TOO_LARGE: the rows need about .* of the quota, so nothing was written/,
+    );
+    expect(await rowsOf('SELECT * FROM notes')).to.deep.equal([]);
+    await imported(notes(500));
+  });
+
+  it('fills a new cluster of a service without a seed, by the same rules', async () => {
+    write('old/people.csv', 'id,email,visits\n1,a@a.org,3\n2,a@a.org,\n');
+    const prepare = () =>
+      runCommand(
+        'import',
+        join(folder, 'old'),
+        '--service',
+        SERVICE,
+        '--data',
+        join(folder, 'data'),
+      );
+    expect((await prepare()).stderr).to.contain('line 3: email must be unique');
+    write('old/people.csv', 'id,email,visits\n1,a@a.org,3\n');
+    expect((await prepare()).stderr).to.contain('people: added 1 row');
+    expect((await prepare()).stderr).to.equal('');
+    await start({ dataDir: join(folder, 'data') });
+    expect(await rowsOf('SELECT id, visits FROM people')).to.deep.equal([[1, 3]]);
+  });
+
+  it("lets a reader's token read and export the tables, and nothing else", async () => {
+    const keyFile = join(folder, write('token.key', drawSecret()));
+    const tokenOf = (role: 'user' | 'reader' | 'admin') =>
+      createToken({ user: 'eve', role, keyFile });
+    await start({ tokenKey: keyFile }, await tokenOf('admin'));
+    await imported(write('notes.csv', 'id,text\n1,secret\n'), '--token', await tokenOf('admin'));
+    const token = await tokenOf('reader');
+    const as = (own: string, ...words: string[]) =>
+      runCommand(...words, '--token', own, '--frontend', cluster.frontends.join());
+    const reading = [
+      ['sql', 'SELECT * FROM notes'],
+      ['sql', 'SELECT * FROM notes', '--all'],
+      ['export', join(folder, 'a')],
+      ['export', join(folder, 'b'), '--where', 'id=1'],
+    ];
+    for (const words of reading) {
+      expect((await as(await tokenOf('user'), ...words)).stderr).to.contain('UNAUTHORIZED');
+      expect(await as(token, ...words), words.join(' ')).to.include({ status: 0 });
+    }
+    const writing = [
+      ['update', 'remove', 'table=notes', 'id=1'],
+      ['import', join(folder, 'notes.csv'), '--service', SERVICE],
+      ['backup', join(folder, 'c')],
+      ['changes'],
+    ];
+    for (const words of writing)
+      expect((await as(token, ...words)).stderr, words[0]).to.contain('UNAUTHORIZED');
+    expect(await rowsOf('SELECT text FROM notes')).to.deep.equal([['secret']]);
+  });
+
   it('is for administrators only, and is listed nowhere', async () => {
     const keyFile = join(folder, write('token.key', drawSecret()));
     const token = await createToken({ user: 'eve', role: 'admin', keyFile });
@@ -339,7 +517,7 @@ describe('hearsay import into a running cluster', () => {
     expect(refused.said).to.have.length(1);
     expect(refused.said[0]).to.contain('UNAUTHORIZED: an import needs a token with the role admin');
     await imported('notes.csv', '--token', token);
-    expect(admin.operations.map(({ name }) => name)).to.deep.equal(['setEmail']);
+    expect(admin.operations.map(({ name }) => name)).to.deep.equal(['setEmail', 'remove', 'patch']);
     expect(await failureOf(admin.update('other'))).not.to.contain(IMPORT.name);
   });
 
@@ -361,10 +539,10 @@ describe('hearsay import into a running cluster', () => {
     await start({ keepHistoryMs: 3_600_000 });
     await imported(write('notes.csv', 'id,text\n1,a\n'));
     const feed = [];
-    for await (const { operation, args } of admin.changes()) feed.push([operation, args]);
+    for await (const { operation, args } of admin.changes()) feed.push([operation, args['tables']]);
     expect(feed).to.deep.equal([
-      [IMPORT.name, { tables: [] }],
-      [IMPORT.name, { tables: [{ name: 'notes', rows: [{ id: 1, text: 'a' }] }] }],
+      [IMPORT.name, [{ name: 'notes', stored: [] }]],
+      [IMPORT.name, [{ name: 'notes', rows: [{ id: 1, text: 'a' }] }]],
     ]);
   });
 
@@ -376,6 +554,10 @@ describe('hearsay import into a running cluster', () => {
     expect(await failureOf(send('notes', 1))).to.match(/^REFUSED a row must be an object/);
     expect(await failureOf(send('other'))).to.match(/^REFUSED .* no table "other"/);
     expect(await failureOf(send('staff', { id: 1, store: 1 }))).to.match(/^REFUSED .*stores/);
+    const wrong = admin.update(IMPORT.name, {
+      tables: [{ name: 'notes', stored: [{ id: 1, text: 2 }] }],
+    });
+    expect(await failureOf(wrong)).to.equal('REFUSED notes.text cannot store 2');
     const row = { shop: 'a', id: 1, views: 5 };
     expect((await send('items', row, row)).result).to.deep.equal({ added: [1] });
     expect((await send('items', row)).result).to.deep.equal({ added: [0] });

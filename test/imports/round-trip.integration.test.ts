@@ -1,4 +1,4 @@
-/** Exports random tables, imports them into another cluster, and compares the rows. */
+/** Exports a tenant of random tables, imports it into a cluster with a stricter build, and compares the rows. */
 
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -38,51 +38,59 @@ describe('an import of an export', () => {
   after(() => rmSync(folder, { recursive: true }));
 
   for (let seed = FIRST_SEED; seed < FIRST_SEED + SEEDS; seed++) {
-    it(`gives equal rows in each format, for the tables of seed ${seed}`, async () => {
+    it(`gives a tenant equal rows in each format, for the tables of seed ${seed}`, async () => {
       const { service, rows } = randomTables(seed);
       const pathOf = (ending: string): string => join(folder, `${seed}.${ending}`);
-      writeFileSync(
-        pathOf('mjs'),
-        `import { randomTables } from '${GENERATOR}'; export default randomTables(${seed}).service;`,
-      );
-      const stateOf = (client: Client) =>
-        Promise.all(Object.keys(rows).map((name) => runSql(client, `SELECT * FROM ${name}`)));
+      for (const isLater of [false, true])
+        writeFileSync(
+          pathOf(`${isLater}.mjs`),
+          `import { randomTables } from '${GENERATOR}'; export default randomTables(${seed}, ${isLater}).service;`,
+        );
+      const stateOf = (client: Client, where = '') =>
+        Promise.all(
+          Object.keys(rows).map((name) => runSql(client, `SELECT * FROM ${name} ${where}`)),
+        );
 
       mkdirSync(pathOf('jsonl'));
-      const original = await inCluster(service, async (client, frontends) => {
+      const [all, ofTenant] = await inCluster(service, async (client, frontends) => {
         for (const [name, own] of Object.entries(rows)) {
           await client.update('fill', { name, rows: own });
           const text = own.map((row) => JSON.stringify(row)).join('\n');
           writeFileSync(join(pathOf('jsonl'), `${name}.jsonl`), text);
         }
         for (const format of ['sqlite', 'csv'])
-          await succeed('export', pathOf(format), '--format', format, ...frontends);
-        return stateOf(client);
+          await succeed(
+            'export',
+            pathOf(format),
+            '--format',
+            format,
+            '--where',
+            'tenant=acme',
+            ...frontends,
+          );
+        return [await stateOf(client), await stateOf(client, "WHERE tenant = 'acme'")];
       });
-      expect(original.flatMap((answer) => answer.rows)).to.have.length(
+      expect(all.flatMap((answer) => answer.rows)).to.have.length(
         Object.values(rows).flat().length,
       );
 
       for (const format of ['sqlite', 'csv', 'jsonl']) {
-        const copy = await inCluster(service, async (client, frontends) => {
-          await succeed(
-            'import',
-            pathOf(format),
-            '--service',
-            pathOf('mjs'),
-            '--decimal',
-            '.',
-            '--quotes',
-            'double',
-            '--null',
-            'nothing',
-            '--totals',
-            'keep',
-            ...frontends,
-          );
-          return stateOf(client);
-        });
-        expect(copy, format).to.deep.equal(original);
+        // The lines of JSON have the values that `db.put` has got.
+        const isExport = format !== 'jsonl';
+        const copy = await inCluster(
+          randomTables(seed, isExport).service,
+          async (client, frontends) => {
+            await succeed(
+              'import',
+              pathOf(format),
+              '--service',
+              pathOf(`${isExport}.mjs`),
+              ...frontends,
+            );
+            return stateOf(client);
+          },
+        );
+        expect(copy, format).to.deep.equal(isExport ? ofTenant : all);
       }
     });
   }

@@ -149,7 +149,7 @@ describe('rows of a table', () => {
     ['Prices\nname;price\nTea;2\n', 'may be a title', { header: 2 }, 'name/price Tea/2'],
     ['a,b\nx,y\na,b\n', 'line 3: repeats the header', { header: 1 }, 'a/b x/y a/b'],
     [
-      'a,b\nPizza 12",9\n"x, ""y' + '""' + '",1\n',
+      'a,b\nPizza 12",9\n"x, ""y""",1\n',
       'line 2: a cell has a quote',
       { quotes: 'double' },
       'a/b Pizza 12"/9 x, "y"/1',

@@ -688,6 +688,7 @@ export const MESSAGES: { readonly [Kind in MessageKind]: fc.Arbitrary<MessageOf<
     name,
     resume: fc.option(fc.record({ hash: digest, offset: whole })),
     isStreamed: fc.boolean(),
+    rows: fc.record({ column: fc.string(), value: fc.string() }),
   }),
   'backup-part': of('backup-part', {
     requestId,

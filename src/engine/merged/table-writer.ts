@@ -34,6 +34,11 @@ export class TableWriter {
     this.#onWrite = onWrite;
   }
 
+  /** Adds a write that an import has checked. It is static, so that the `db` of service code lacks it. @internal */
+  static pass(writer: TableWriter, write: MergedWrite): void {
+    writer.#onWrite(write);
+  }
+
   put(name: string, row: Fields): void {
     this.#writeRow('put', name, row);
   }

@@ -18,6 +18,8 @@ type WriteTo<Table, Values> = {
   readonly ifMissing?: unknown;
   /** A reference has added this removal (rule N20). */
   readonly isCascaded?: boolean;
+  /** A move keeps the orphans of its export (rule N21). */
+  readonly mayLackParents?: boolean;
 } & (
   | { readonly method: 'put' | 'ensure'; readonly values: Values }
   | { readonly method: 'patch'; readonly changes: Changes }

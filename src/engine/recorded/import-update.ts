@@ -3,15 +3,28 @@
 import { z } from 'zod';
 import { isPlainObject } from '../../base/any-realm.js';
 import { InvariantError } from '../../base/assert.js';
-import { IMPORT, type ImportArguments, type ImportResult } from '../../base/import-update.js';
+import {
+  IMPORT,
+  type ImportArguments,
+  type ImportEntry,
+  type ImportProgress,
+  type ImportResult,
+} from '../../base/import-update.js';
+import { LIMITS } from '../../base/limits.js';
 import { type Refusal, refuse } from '../../base/refusal.js';
 import { show } from '../../base/text/phrases.js';
-import type { Database } from '../../platform/ports/database.js';
+import type { Database, SqlValue, StateDatabase } from '../../platform/ports/database.js';
 import type { Update } from '../contract/contract.js';
 import { type Column, columnOf } from '../merged/column.js';
-import type { Fields, MergedTable } from '../merged/table.js';
-import type { TableWriter } from '../merged/table-writer.js';
+import { isOfType } from '../merged/column-kinds.js';
+import { listOf } from '../merged/stored-layout.js';
+import type { Fields, MergedTable, RowKey } from '../merged/table.js';
+import { TableWriter } from '../merged/table-writer.js';
 import type { MergedTables } from '../merged/tables.js';
+import type { MergedWrite } from '../merged/write.js';
+import { readNote, writeNote } from '../sql/schema-notes.js';
+
+export const IMPORTS_NOTE = 'hearsay_imports';
 
 const AMOUNT = z.int().optional();
 
@@ -24,17 +37,31 @@ export const importedColumnsOf = ({ name, key, columns, description }: MergedTab
   ),
 ];
 
+const ROWS = z.array(z.unknown());
+const STORED = { name: z.string(), mayLackParents: z.boolean().optional() };
+
+// The rows are checked only at the primary.
+const ARGUMENTS = z.object({
+  tables: z.array(
+    z.union([
+      z.object({ name: z.string(), rows: ROWS }),
+      z.object({ ...STORED, stored: ROWS }),
+      z.object({ ...STORED, changes: ROWS, offset: z.int().min(0).optional() }),
+    ]),
+  ),
+  done: z.record(z.string().max(64), z.number()).optional(),
+});
+
 export const importUpdateOf = (tables: MergedTables): Update =>
   ({
     about: IMPORT.about,
     ordering: 'forced',
     administrator: true,
     anonymous: true,
-    // The tables' own schemas check the rows, and only at the primary.
-    args: z.object({ tables: z.array(z.object({ name: z.string(), rows: z.array(z.unknown()) })) }),
+    args: ARGUMENTS,
     apply(db: Database & TableWriter, args: ImportArguments): ImportResult | Refusal {
       try {
-        return addMissingRows(db, tables, args);
+        return runImport(db, tables, args, (write) => TableWriter.pass(db, write));
       } catch (error) {
         // A wrong row is the sender's mistake, and no fault of the service.
         if (error instanceof WrongRow) return refuse(error.message);
@@ -45,27 +72,43 @@ export const importUpdateOf = (tables: MergedTables): Update =>
 
 class WrongRow extends Error {}
 
-function addMissingRows(
-  db: Database & TableWriter,
+export function runImport(
+  db: Database,
   tables: MergedTables,
   args: ImportArguments,
+  onWrite: (write: MergedWrite) => void,
 ): ImportResult {
   const met = new Set<string>();
   // All reads come first, so that the trial need not run the writes.
-  const missing = args.tables.map(({ name, rows }) => {
-    const table = tables.get(name);
-    if (table === undefined) throw new WrongRow(`the primary's build has no table ${show(name)}`);
-    const isMissing = (row: unknown): row is Fields => {
+  const planned = args.tables.map((entry) => {
+    const table = tables.get(entry.name);
+    if (table === undefined)
+      throw new WrongRow(`the primary's build has no table ${show(entry.name)}`);
+    const writesOf = (row: unknown): MergedWrite[] => {
       if (!isPlainObject(row)) throw new WrongRow(`a row must be an object, not ${show(row)}`);
-      const key = checking(() => table.keyOf(row));
+      const key = checking(() => keyIn(table, row, !('rows' in entry)));
       const { size } = met;
-      return met.add(name + JSON.stringify(key)).size > size && !table.has(db, key);
+      if (
+        met.add(entry.name + JSON.stringify(key)).size === size ||
+        table.has(db, key) !== 'changes' in entry
+      )
+        return [];
+      if ('changes' in entry) return correctionOf(db, table, key, row, entry.offset);
+      return checking(() => creationOf(table, row, 'stored' in entry));
     };
-    return { table, rows: rows.filter(isMissing) };
+    const mayLackParents = 'mayLackParents' in entry && entry.mayLackParents;
+    const rows = rowsIn(entry)
+      .map(writesOf)
+      .filter(({ length }) => length > 0);
+    if (mayLackParents) for (const write of rows.flat()) Object.assign(write, { mayLackParents });
+    return rows;
   });
-  for (const { table, rows } of missing) checking(() => addRows(db, table, rows));
-  return { added: missing.map(({ rows }) => rows.length) };
+  for (const write of planned.flat(2)) onWrite(write);
+  return { added: planned.map(({ length }) => length), ...(args.done && { done: args.done }) };
 }
+
+const rowsIn = (entry: ImportEntry): readonly unknown[] =>
+  'rows' in entry ? entry.rows : 'stored' in entry ? entry.stored : entry.changes;
 
 function checking<Result>(work: () => Result): Result {
   try {
@@ -75,13 +118,81 @@ function checking<Result>(work: () => Result): Result {
   }
 }
 
-function addRows(db: TableWriter, table: MergedTable, rows: readonly Fields[]): void {
-  const { name, key, mayCount } = table;
-  for (const fields of rows) {
-    const [row, counts] = mayCount ? table.withoutCounts(fields) : [fields, {}];
-    // Unlike a put, this never overwrites a row that a cut-off site has created earlier.
-    db.ensure(name, row);
-    if (Object.values(counts).every((count) => count === 0)) continue;
-    db.add(name, Object.fromEntries(key.map((each) => [each.name, row[each.name]])), counts);
+/** Whether a column can hold a value as it is, whatever its schema says today. */
+export const isStorable = ({ type, isNullable }: Column, value: unknown): value is SqlValue =>
+  value === null ? isNullable : isOfType(type, value as SqlValue);
+
+function storedIn(table: MergedTable, column: Column, row: Fields): SqlValue {
+  const value = row[column.name];
+  if (isStorable(column, value)) return value;
+  throw new WrongRow(`${table.name}.${column.name} cannot store ${show(value)}`);
+}
+
+const keyIn = (table: MergedTable, row: Fields, isStored: boolean): RowKey =>
+  isStored ? table.key.map((column) => storedIn(table, column, row)) : table.keyOf(row);
+
+/** Returns the writes that add a row. Unlike a put, they never overwrite a row that a cut-off site has created earlier. */
+export function creationOf(table: MergedTable, fields: Fields, isStored: boolean): MergedWrite[] {
+  const [row, counts] = table.mayCount ? table.withoutCounts(fields) : [fields, {}];
+  table.expectFields('ensure', row);
+  const values = table.columns.map((column) =>
+    isStored ? storedIn(table, column, row) : column.parseRead(row[column.name]),
+  );
+  const key = keyIn(table, row, isStored);
+  const changes = table.amountsOf(counts).filter(([, amount]) => amount !== 0);
+  const ensure = { method: 'ensure', table, key, values } as const;
+  return changes.length === 0 ? [ensure] : [ensure, { method: 'add', table, key, changes }];
+}
+
+/** Writes only what differs. An addition makes up a counter's difference, so concurrent additions still count. */
+function correctionOf(
+  db: Database,
+  table: MergedTable,
+  key: RowKey,
+  fields: Fields,
+  offset?: number,
+): MergedWrite[] {
+  const [row, counts] = table.withoutCounts(fields);
+  checking(() => table.expectFields('put', row));
+  const terms = table.key.map(({ name }) => `"${name}" = ?`).join(' AND ');
+  const names = [...table.key, ...table.columns].map(({ name }) => name);
+  const present = db.get(`SELECT ${listOf(names)} FROM "${table.name}" WHERE ${terms}`, key) ?? {};
+  const changes = new Map<string, SqlValue>();
+  for (const column of table.columns) {
+    if (!(column.name in row)) continue;
+    const [given, before] = [storedIn(table, column, row), present[column.name]];
+    if (offset !== undefined && String(before).length < offset)
+      throw new WrongRow(
+        `${table.name}.${column.name} has changed during the import of a long text`,
+      );
+    const value = offset === undefined ? given : String(before).slice(0, offset) + String(given);
+    if (value !== before) changes.set(column.name, value);
   }
+  // A patch sets a reference as a whole (rule N20).
+  for (const { columns } of table.references.filter((each) =>
+    each.columns.some((name) => changes.has(name)),
+  ))
+    for (const { name } of table.columns)
+      if (columns.includes(name) && !changes.has(name)) changes.set(name, present[name] ?? null);
+  const amounts = checking(() => table.amountsOf(counts))
+    .map(([name, count]) => [name, count - Number(table.count(db, key, name))] as const)
+    .filter(([, difference]) => difference !== 0);
+  return [
+    ...(changes.size === 0
+      ? []
+      : [{ method: 'patch', table, key, changes: [...changes] } as const]),
+    ...(amounts.length === 0 ? [] : [{ method: 'add', table, key, changes: amounts } as const]),
+  ];
+}
+
+/** Remembers how far the latest imports have got. Only a repeated import reads that, so a replica may lack it. */
+export function noteProgress(db: StateDatabase, { done }: ImportResult): void {
+  if (done === undefined) return;
+  const known = new Map(Object.entries((readNote(db, IMPORTS_NOTE) ?? {}) as ImportProgress));
+  for (const [id, count] of Object.entries(done)) {
+    const most = Math.max(count, known.get(id) ?? 0);
+    known.delete(id);
+    known.set(id, most);
+  }
+  writeNote(db, IMPORTS_NOTE, Object.fromEntries([...known].slice(-LIMITS.importsRemembered)));
 }

@@ -9,10 +9,10 @@ const LABEL =
 
 /** Yields the rows below the header. Throws HearsayError INVALID for a row of totals, unless `totals` is set. */
 export function* withoutTotals(
-  rows: Iterable<SourceRow>,
+  rows: Iterable<SourceRow, void>,
   name: TableName,
   totals: TextOptions['totals'],
-): Generator<SourceRow> {
+): Generator<SourceRow, void> {
   if (totals === 'keep') return yield* rows;
   /** For each column, the sum of all rows, and of the rows since the last totals. NaN for a column of text. */
   const sums: number[] = [];

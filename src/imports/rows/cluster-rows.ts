@@ -1,107 +1,86 @@
-/** Asks a running cluster about its rows, and sends it new ones. */
+/** Asks the destination of an import about its rows. */
 
-import { HearsayError } from '../../base/errors.js';
-import { IMPORT, type ImportArguments, type ImportResult } from '../../base/import-update.js';
 import { LIMITS } from '../../base/limits.js';
-import { runSql } from '../../client/admin/sql.js';
-import type { PageClient } from '../../client/api.js';
-import type { MergedTable } from '../../engine/merged/index.js';
+import type { SqlCell } from '../../base/sql-query.js';
+import type { MergedTable } from '../../engine/merged/table.js';
 import type { SqlValue } from '../../platform/ports/database.js';
-
-export type ImportClient = Pick<PageClient, 'query' | 'update' | 'service'>;
+import type { Destination } from './destination.js';
 
 /** The values in one statement. Each quote in them is doubled. */
 const VALUES_LENGTH = LIMITS.argumentBytes / 4;
 
-/** Later updates wait longer, so that an import outlasts a failover or a restart. */
-const FIRST_ANSWER_MS = 10_000;
-
-const SAME_BUILD = 'give --service the build that the cluster runs';
+interface Candidate {
+  readonly values: readonly SqlValue[];
+}
 
 export class ClusterRows {
-  readonly #client: ImportClient;
+  readonly #destination: Pick<Destination, 'select'>;
   readonly #isEmpty = new Map<MergedTable, boolean>();
 
-  constructor(client: ImportClient) {
-    this.#client = client;
-  }
-
-  /** Throws HearsayError INVALID if the cluster runs another service. */
-  expectService(name: string): void {
-    const { service } = this.#client;
-    if (service !== name)
-      throw new HearsayError('INVALID', `the cluster runs ${service}, not ${name}: ${SAME_BUILD}`);
-  }
-
-  /** Throws HearsayError INVALID unless the cluster has these tables, with their keys and columns. */
-  async expectTables(tables: readonly MergedTable[]): Promise<void> {
-    const { rows } = await runSql(this.#client);
-    for (const { name, key, description } of tables) {
-      const [, itsKey, itsColumns] = rows.find(([table]) => table === name) ?? [];
-      const columns = typeof itsColumns === 'string' ? itsColumns.split(', ') : [];
-      const isSame =
-        itsKey === key.map((column) => column.name).join(', ') &&
-        description.columns.every((column) => columns.includes(column.name));
-      if (isSame) continue;
-      const what = itsKey === undefined ? `no table ${name}` : `other columns in ${name}`;
-      throw new HearsayError('INVALID', `the cluster has ${what}: ${SAME_BUILD}`);
-    }
+  constructor(destination: Pick<Destination, 'select'>) {
+    this.#destination = destination;
   }
 
   async isEmpty(table: MergedTable): Promise<boolean> {
     if (!this.#isEmpty.has(table)) {
-      const { rows } = await runSql(this.#client, `SELECT 1 FROM "${table.name}" LIMIT 1`);
+      const { rows } = await this.#destination.select(`SELECT 1 FROM "${table.name}" LIMIT 1`);
       this.#isEmpty.set(table, rows.length === 0);
     }
     return this.#isEmpty.get(table) === true;
   }
 
-  /** Returns the candidates whose values some row of the table has in these columns. */
-  async find<Candidate extends { readonly values: readonly SqlValue[] }>(
+  /** Returns the JSON of a note in the state, or null. */
+  async note(name: string): Promise<unknown> {
+    const found = await this.#destination.select(
+      `SELECT 1 FROM sqlite_schema WHERE name = '${name}'`,
+    );
+    if (found.rows.length === 0) return null;
+    return JSON.parse(
+      (await this.#destination.select(`SELECT json FROM ${name}`)).rows[0]?.[0] as string,
+    );
+  }
+
+  /**
+   * Finds the row that has a candidate's first values in `columns`, which are a key or unique. Returns that row's values in `wanted`,
+   * or none of them if the row exceeds an answer.
+   */
+  async find<Row extends Candidate>(
     table: MergedTable,
     columns: readonly string[],
-    candidates: readonly Candidate[],
-  ): Promise<Set<Candidate>> {
-    if (candidates.length === 0 || (await this.isEmpty(table))) return new Set();
-    const texts = candidates.map(({ values }) => JSON.stringify(values));
-    const terms = columns.map((name, at) => `own."${name}" = wanted.value ->> ${at}`).join(' AND ');
-    const found = new Set<string | undefined>();
-    for (const part of partsOf(new Set(texts))) {
-      const { rows } = await runSql(
-        this.#client,
-        `SELECT wanted.key FROM json_each('[${part.join().replaceAll("'", "''")}]') wanted
-          WHERE EXISTS (SELECT 1 FROM "${table.name}" own WHERE ${terms})`,
+    candidates: readonly Row[],
+    wanted: readonly string[] = [],
+  ): Promise<Map<Row, readonly SqlCell[]>> {
+    const found = new Map<Row, readonly SqlCell[]>();
+    if (candidates.length === 0 || (await this.isEmpty(table))) return found;
+    const texts = candidates.map(({ values }) => JSON.stringify(values.slice(0, columns.length)));
+    const terms = columns.map((name, at) => `own."${name}" = sought.value ->> ${at}`).join(' AND ');
+    const selected = ['sought.key', ...wanted.map((name, at) => `own."${name}" AS c${at}`)].join();
+    for (let first = 0; first < texts.length; ) {
+      const part = partFrom(texts, first);
+      const { rows, truncated } = await this.#destination.select(
+        `SELECT ${selected} FROM json_each('[${part.join().replaceAll("'", "''")}]') sought
+          CROSS JOIN "${table.name}" own ON ${terms} ORDER BY sought.key`,
       );
-      for (const [at] of rows) found.add(part[at as number]);
+      for (const [at, ...values] of rows)
+        found.set(candidates[first + (at as number)] as Row, values);
+      if (truncated && rows.length === 0) {
+        const existing = await this.find(
+          table,
+          columns,
+          candidates.slice(first, first + part.length),
+        );
+        const [large] = existing.keys();
+        found.set(large as Row, []);
+        first = candidates.indexOf(large as Row) + 1;
+      } else first += truncated ? (rows.at(-1)?.[0] as number) + 1 : part.length;
     }
-    return new Set(candidates.filter((_, at) => found.has(texts[at])));
-  }
-
-  /** Sends an update without rows. It fails soon if the user may not import, or the cluster cannot. */
-  async expectWritable(): Promise<void> {
-    await this.add([], FIRST_ANSWER_MS);
-  }
-
-  /** Returns how many rows of each table were new. The client retries the update until its timeout. */
-  async add(
-    tables: ImportArguments['tables'],
-    timeoutMs: number = LIMITS.timeoutMs,
-  ): Promise<readonly number[]> {
-    const { result } = await this.#client.update(IMPORT.name, { tables }, { timeoutMs });
-    return (result as ImportResult).added;
+    return found;
   }
 }
 
-function* partsOf(texts: Iterable<string>): Generator<string[]> {
-  let part: string[] = [];
-  let length = 0;
-  for (const text of texts) {
-    if (part.length > 0 && length + text.length > VALUES_LENGTH) {
-      yield part;
-      [part, length] = [[], 0];
-    }
-    part.push(text);
-    length += text.length + 1;
-  }
-  yield part;
+function partFrom(texts: readonly string[], first: number): readonly string[] {
+  let [end, length] = [first + 1, texts[first]?.length ?? 0];
+  while (end < texts.length && (length += (texts[end] as string).length + 1) <= VALUES_LENGTH)
+    end++;
+  return texts.slice(first, end);
 }

@@ -1,177 +1,235 @@
-/** Imports files into a running cluster: checks all rows, and then sends them with their parents first (rule N21). */
+/** Imports files into declared tables: checks all rows, and then sends them with their parents first (rule N21). */
 
-import { tmpdir } from 'node:os';
+import { describeBytes } from '../../base/bytes.js';
 import { HearsayError } from '../../base/errors.js';
+import type { ImportProgress } from '../../base/import-update.js';
 import { counted } from '../../base/text/phrases.js';
+import type { MergedTable } from '../../engine/merged/table.js';
+import { IMPORTS_NOTE } from '../../engine/recorded/import-update.js';
+import { PLAIN_TABLES_NOTE } from '../../engine/recorded/plain-tables.js';
+import type { Service } from '../../engine/service/define.js';
+import { openScratchDatabase } from '../../engine/sqlite/pages/scratch-database.js';
 import type { RecordOptions } from '../../platform/ports/source.js';
-import type { MergedTable, MergedTables } from '../../engine/merged/index.js';
-import { openScratchDatabase } from '../../engine/sqlite/index.js';
-import { pause } from '../../platform/runtime/retry.js';
-import type { Scheduler } from '../../platform/ports/scheduler.js';
-import { batchesOf } from './batches.js';
-import { ClusterRows, type ImportClient } from './cluster-rows.js';
+import { batchesOf, entriesOf } from './batches.js';
+import { ClusterRows } from './cluster-rows.js';
+import type { Destination } from './destination.js';
 import { Findings } from './findings.js';
+import { growthBy } from './growth.js';
 import { findInputs } from './inputs.js';
 import { Names, type Rename } from './names.js';
-import { assign, InputReader } from './read-inputs.js';
+import { assign, InputReader, valuesIn } from './read-inputs.js';
 import { RelationCheck } from './relations.js';
 import { RowOrder } from './row-order.js';
-import type { ScratchDatabase, StagedRow, StagedTable } from './stage.js';
+import type { ScratchDatabase, StagedTable } from './stage.js';
 
 export interface ImportRequest {
   readonly path: string;
-  readonly service: string;
-  readonly tables: MergedTables;
-  /** The only table to fill. */
-  readonly table: string | undefined;
-  readonly renames: readonly Rename[];
+  readonly service: Service;
   readonly notation: RecordOptions;
+  readonly renames: readonly Rename[];
+  /** The only table to fill. */
+  readonly table?: string | undefined;
+  /** Whether the values pass the schemas. @default those of an export do not */
+  readonly values?: 'input' | 'stored' | undefined;
+  readonly replaces?: boolean;
+  /** Also adds the rows that were removed after an earlier run of this import. */
+  readonly isAgain?: boolean;
+  readonly isDryRun?: boolean;
   /** Stores the bytes of the rows' files, and returns the lines to print. Absent if the import has no such folder. */
-  readonly storeFiles: (() => Promise<string[]>) | undefined;
-  readonly isDryRun: boolean;
+  readonly storeFiles?: (() => Promise<string[]>) | undefined;
 }
 
 interface World {
-  readonly scheduler: Scheduler;
+  /** For the checked rows. */
+  readonly folder: string;
   readonly print: (line: string) => void;
-  /** Runs `work` with a display of its progress, from 0 to 1. */
+  /** Runs `work` with a display of its progress, from 0 to 1. The promise of `onProgress` lets other work run. */
   readonly showing: <Result>(
     verb: string,
-    work: (onProgress: (done: number) => void) => Promise<Result>,
+    work: (onProgress: (done: number) => Promise<void>) => Promise<Result>,
   ) => Promise<Result>;
+}
+
+interface Checked {
+  readonly tables: readonly StagedTable[];
+  readonly order: RowOrder;
+  readonly progress: ImportProgress;
 }
 
 /** The part of the check's progress that reading takes. */
 const READING_SHARE = 0.8;
 
-/** The longest time without a turn of the event loop, in which the client answers pings. */
-const BUSY_MS = 200;
+/** An import leaves this part of the quota to other updates, and to the error of its estimate. */
+const SPARED_SHARE = 0.1;
 
-/** Returns the summary. Throws HearsayError INVALID, before any row is written, if a row has a fault. */
+/** Returns the lines of the summary. Throws HearsayError, before any row is written, if a row has a fault or the rows cannot fit. */
 export async function importRows(
-  client: ImportClient,
+  destination: Destination,
   request: ImportRequest,
   world: World,
-): Promise<string> {
+): Promise<string[]> {
   const cleanUps: (() => void)[] = [];
   try {
-    const cluster = new ClusterRows(client);
-    const { tables, order } = await check(cluster, request, world, (each) => cleanUps.push(each));
+    const checked = await check(destination, request, world, (each) => cleanUps.push(each));
+    const { tables } = checked;
+    await expectRoom(destination, tables, request.service);
     if (request.isDryRun)
-      return summaryOf(tables, ({ count, present }) => count - present, ['would add', 'skip']);
+      return tables.map((staged) =>
+        summaryOf(
+          staged,
+          { added: staged.countOf('new'), changed: staged.countOf('changed') },
+          request,
+        ),
+      );
     // The files go first, so that no row shows without its bytes.
     const stored = (await request.storeFiles?.()) ?? [];
-    const added = await world.showing('importing', (onProgress) =>
-      send(cluster, tables, order, onProgress),
+    const written = await world.showing('importing', (onProgress) =>
+      send(destination, checked, onProgress),
     );
-    const summary = summaryOf(tables, ({ table }) => added.get(table) ?? 0, ['added', 'skipped']);
-    return [summary, ...stored].join('\n');
+    return [
+      ...tables.map((staged) => summaryOf(staged, written.get(staged.table.name), request)),
+      ...stored,
+    ];
   } finally {
     for (const cleanUp of cleanUps) cleanUp();
   }
 }
 
 async function check(
-  cluster: ClusterRows,
+  destination: Destination,
   request: ImportRequest,
-  { print, showing, scheduler }: World,
+  world: World,
   onEnd: (cleanUp: () => void) => void,
-): Promise<{ tables: readonly StagedTable[]; order: RowOrder }> {
-  const { path, service, notation, isDryRun } = request;
+): Promise<Checked> {
+  const { path, service, notation, values, replaces = false, isDryRun = false } = request;
   const found = await findInputs(path, notation, onEnd);
   const [names, findings] = [
     new Names(request.renames, notation.ignore),
     new Findings(found.inputs),
   ];
-  const assignments = assign(found, request.tables, request.table, names, findings);
-  cluster.expectService(service);
-  if (!isDryRun) await cluster.expectWritable();
-  await cluster.expectTables(assignments.map(({ table }) => table));
+  const assignments = assign(found, service.recording.tables, request.table, names, findings);
+  const wish = {
+    values,
+    replaces,
+    schemaHash: service.schemaHash,
+    hasFiles: request.storeFiles !== undefined,
+  };
+  const needsStored =
+    replaces || assignments.some(({ input }) => valuesIn(input, wish) === 'stored');
+  await destination.expectFit(
+    assignments.map(({ table }) => table),
+    { isDryRun, needsStored },
+  );
 
-  const { database, release } = await openScratchDatabase(tmpdir());
+  const { database, release } = await openScratchDatabase(world.folder);
   onEnd(() => database.close());
   onEnd(release);
   database.begin();
-  const reader = new InputReader(
-    database as ScratchDatabase,
-    names,
-    findings,
-    request.storeFiles !== undefined,
-  );
-  const checkAll = async (onProgress: (done: number) => void): Promise<void> => {
-    let restedAtMs = scheduler.monotonicMs();
-    const step = async (done: number): Promise<void> => {
-      onProgress(Math.min(done, 0.99));
-      if (scheduler.monotonicMs() - restedAtMs < BUSY_MS) return;
-      await pause(scheduler, 1);
-      restedAtMs = scheduler.monotonicMs();
-    };
-    for (const done of reader.read(assignments)) await step(READING_SHARE * done);
-    for await (const done of new RelationCheck(reader.staged, cluster, findings).run())
-      await step(READING_SHARE + (1 - READING_SHARE) * done);
-    onProgress(1);
-  };
-  await showing('checking', checkAll);
-
-  const tables = [...reader.staged.values()];
-  const order = new RowOrder(tables);
-  for (const { origin, rows } of order.longCycles())
+  const reader = new InputReader(database as ScratchDatabase, names, findings, wish);
+  const cluster = new ClusterRows(destination);
+  const checked = await world.showing('checking', async (onProgress) => {
+    const step = (from: number, share: number, done: number): Promise<void> =>
+      onProgress(Math.min(from + share * done, 0.99));
+    for (const done of reader.read(assignments)) await step(0, READING_SHARE, done);
+    const tables = [...reader.staged.values()];
+    const [order, relations, half] = [
+      new RowOrder(tables),
+      new RelationCheck(reader.staged, cluster, findings),
+      (1 - READING_SHARE) / 2,
+    ];
+    // The rows of a concurrent run must not pass for removed rows, so its progress is read first.
+    const progress = ((await cluster.note(IMPORTS_NOTE)) ?? {}) as ImportProgress;
+    for await (const done of relations.markExisting(replaces))
+      await step(READING_SHARE, half, done);
+    if (!request.isAgain) order.resume(progress);
+    for await (const done of relations.findFaults()) await step(READING_SHARE + half, half, done);
+    await onProgress(1);
+    return { tables, order, progress };
+  });
+  for (const { origin, rows } of checked.order.longCycles())
     findings.faultAt(
       origin,
       `${rows} rows refer to each other in a cycle, which fits into no update: leave one of their references empty, and set it afterwards`,
     );
-  findings.conclude(print);
-  return { tables, order };
+  findings.conclude(world.print);
+  return checked;
 }
+
+async function expectRoom(
+  destination: Destination,
+  tables: readonly StagedTable[],
+  service: Service,
+): Promise<void> {
+  const { bytes, quotaBytes } = await destination.room();
+  if (!Number.isFinite(bytes)) return;
+  const plain = ((await new ClusterRows(destination).note(PLAIN_TABLES_NOTE)) ?? []) as string[];
+  const [growth, room] = [
+    await growthBy(tables, service, plain),
+    Math.max(bytes - SPARED_SHARE * quotaBytes, 0),
+  ];
+  if (growth <= room) return;
+  throw new HearsayError(
+    'TOO_LARGE',
+    `the rows need about ${describeBytes(Math.ceil(growth))}, but only ${describeBytes(Math.floor(room))} are free below ${100 * (1 - SPARED_SHARE)}% of the quota, so nothing was written: ` +
+      'raise --quota at all replicas, or import a part each day, because a causal table keeps notes of its new values for that long',
+  );
+}
+
+type Written = Record<'added' | 'changed', number>;
 
 /** Sends one batch at a time, so that parents arrive first, and other clients wait for one batch at most. */
 async function send(
-  cluster: ClusterRows,
-  tables: readonly StagedTable[],
-  order: RowOrder,
-  onProgress: (done: number) => void,
-): Promise<ReadonlyMap<MergedTable, number>> {
-  const total = tables.reduce((sum, { count, present }) => sum + count - present, 0);
-  const added = new Map<MergedTable, number>();
+  destination: Destination,
+  { tables, order, progress }: Checked,
+  onProgress: (done: number) => Promise<void>,
+): Promise<ReadonlyMap<string, Written>> {
+  const total = tables.reduce((sum, staged) => sum + staged.writtenSize().rows, 0);
+  const written = new Map(tables.map(({ table }) => [table.name, { added: 0, changed: 0 }]));
+  const mayLackParents = (table: MergedTable): boolean =>
+    tables.some((staged) => staged.table === table && staged.optionalParents.size > 0);
   let sent = 0;
-  for (const batch of batchesOf(order.groups())) {
-    const byTable = rowsByTable(batch);
-    const counts = await cluster
-      .add([...byTable].map(([{ name }, rows]) => ({ name, rows })))
+  for (const batch of batchesOf(order.groups(progress))) {
+    const entries = entriesOf(batch, mayLackParents);
+    const counts = await destination
+      .send({ tables: entries, done: batch.done })
       .catch((error: unknown) => {
         throw error instanceof HearsayError ? interruption(error, sent, total) : error;
       });
-    for (const [at, table] of [...byTable.keys()].entries())
-      added.set(table, (added.get(table) ?? 0) + (counts[at] ?? 0));
-    onProgress((sent += batch.length) / total);
+    if (batch.isSequel) continue;
+    for (const [at, entry] of entries.entries())
+      (written.get(entry.name) as Written)['changes' in entry ? 'changed' : 'added'] +=
+        counts[at] ?? 0;
+    // The first part of a long row may change nothing.
+    for (const { table, kind, json } of batch.rows)
+      if (kind === 'changes' && Object.keys(JSON.parse(json) as object).length === table.key.length)
+        (written.get(table.name) as Written).changed++;
+    await onProgress(total === 0 ? 1 : (sent += batch.rows.length) / total);
   }
-  return added;
-}
-
-function rowsByTable(batch: readonly StagedRow[]): ReadonlyMap<MergedTable, unknown[]> {
-  const byTable = new Map<MergedTable, unknown[]>();
-  for (const { table, json } of batch) {
-    if (!byTable.has(table)) byTable.set(table, []);
-    byTable.get(table)?.push(JSON.parse(json));
-  }
-  return byTable;
+  return written;
 }
 
 const interruption = (cause: HearsayError, sent: number, total: number): HearsayError =>
   new HearsayError(
     cause.code,
-    `${cause.message}; the import has stopped after ${sent} of ${counted(total, 'row')}, and a repeat adds only the missing rows`,
+    `${cause.message}; the import has stopped after ${sent} of ${counted(total, 'row')}, and a repeat continues there`,
     { cause },
   );
 
-const summaryOf = (
-  tables: readonly StagedTable[],
-  addedTo: (staged: StagedTable) => number,
-  [add, skip]: readonly [string, string],
-): string =>
-  tables
-    .map((staged) => {
-      const [added, skipped] = [addedTo(staged), staged.count - addedTo(staged)];
-      return `${staged.table.name}: ${add} ${counted(added, 'row')}, ${skip} ${counted(skipped, 'existing row')}`;
-    })
-    .join('\n');
+function summaryOf(
+  staged: StagedTable,
+  { added, changed }: Written = { added: 0, changed: 0 },
+  { isDryRun, replaces }: ImportRequest,
+): string {
+  const removed = staged.countOf('removed');
+  const [add, change, skip] = isDryRun
+    ? ['would add', 'change', 'skip']
+    : ['added', 'changed', 'skipped'];
+  return [
+    `${staged.table.name}: ${add} ${counted(added, 'row')}`,
+    ...(replaces || changed > 0 ? [`${change} ${counted(changed, 'row')}`] : []),
+    `${skip} ${counted(staged.count - added - changed - removed, replaces ? 'equal row' : 'existing row')}`,
+    ...(removed > 0
+      ? [`and ${counted(removed, 'row')} removed since an earlier run, which --again adds`]
+      : []),
+  ].join(', ');
+}

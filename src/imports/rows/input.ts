@@ -2,6 +2,7 @@
 
 import type { Column } from '../../engine/merged/index.js';
 import type { Unreadable } from '../cells/faults.js';
+import type { ExportMark } from '../formats/export-mark.js';
 import type { TypedTable } from '../cells/typed-rows.js';
 
 export interface InputRow {
@@ -14,6 +15,8 @@ export interface InputRow {
 /** The table that an input fills. */
 export interface Target extends Omit<TypedTable<Column>, 'onHeader'> {
   readonly columns: readonly Column[];
+  /** The input has values as SQLite stores them, and its rows keep those. */
+  readonly isStored: boolean;
   /** Returns the column that SQLite's hidden key fills. `name` is the key's name in that table. */
   columnOfRowid(name: string, filled: readonly (Column | undefined)[]): Column | undefined;
   /** Throws HearsayError INVALID if a required column is not among these, and reports the other absent columns. */
@@ -28,6 +31,9 @@ export interface Input {
   readonly name: string;
   /** Begins its messages. */
   readonly label: string;
+  readonly path: string;
+  /** Present if hearsay has written the input. `mark` is missing if the input was changed since, or has none. */
+  readonly exported?: { readonly mark?: ExportMark | undefined };
   readonly unit: 'line' | 'row';
   /** Its share in the progress, roughly in bytes. */
   readonly size: number;

@@ -1,10 +1,12 @@
 /** Finds the inputs of an import: a file, the files of a folder, and the tables of each SQLite file. */
 
-import { readdirSync, statSync } from 'node:fs';
-import { basename, join } from 'node:path';
+import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
+import { basename, dirname, join } from 'node:path';
 import { HearsayError } from '../../base/errors.js';
+import { jsonIn } from '../../base/or-else.js';
 import type { RecordOptions } from '../../platform/ports/source.js';
 import { reasonOf } from '../../platform/files/remedies.js';
+import { EXPORT_MARK, MARK_FILE, sha256Of } from '../formats/export-mark.js';
 import { gunzipped, piecesOf, SQLITE_MAGIC, watchingFile } from '../formats/files.js';
 import type { Input } from './input.js';
 import { sqliteInputs } from './sqlite-inputs.js';
@@ -38,7 +40,7 @@ export async function findInputs(
   }
   const [inputs, unread]: [Input[], string[]] = [[], []];
   for (const name of reading(path, () => readdirSync(path)).sort()) {
-    if (name.startsWith('.')) continue;
+    if (name.startsWith('.') || name === MARK_FILE) continue;
     const found = await inputsOfFile(join(path, name), notation, onEnd);
     if (found === null) unread.push(name);
     else inputs.push(...found);
@@ -77,7 +79,29 @@ async function inputsOfFile(
       gzip === undefined ? stored(onRead) : gunzipped(stored(onRead), damaged);
     return (csv === undefined ? jsonRows : csvRows)({ path, chunks }, target, notation);
   };
-  return [{ name, label: path, unit: 'line', size, rows }];
+  const exported = exportedAs(path, name, () =>
+    gzip === undefined
+      ? stored(() => {})
+      : gunzipped(
+          stored(() => {}),
+          damaged,
+        ),
+  );
+  return [{ name, label: path, path, unit: 'line', size, rows, ...(exported && { exported }) }];
+}
+
+/** Looks for the mark of an export beside a text file. */
+function exportedAs(
+  path: string,
+  name: string,
+  content: () => Iterable<Uint8Array>,
+): Input['exported'] {
+  const markPath = join(dirname(path), MARK_FILE);
+  if (!existsSync(markPath)) return undefined;
+  const mark = EXPORT_MARK.safeParse(
+    jsonIn(reading(markPath, () => readFileSync(markPath, 'utf8'))),
+  ).data;
+  return mark?.files?.[`${name}.csv`] === sha256Of(content()) ? { mark } : {};
 }
 
 function reading<Result>(path: string, read: () => Result): Result {

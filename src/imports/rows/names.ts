@@ -49,9 +49,17 @@ export class Names {
     return isClose(name) || !all.some(isClose) ? tables.get(closest) : undefined;
   }
 
-  targetOf(input: Input, table: MergedTable, notice: (sentence: string) => void): Target {
+  /** With `replaces`, an input needs only the key, because its rows may exist. */
+  targetOf(
+    input: Input,
+    table: MergedTable,
+    notice: (sentence: string) => void,
+    { isStored, replaces }: Record<'isStored' | 'replaces', boolean>,
+  ): Target {
     const columns = importedColumnsOf(table);
-    const required = columns.filter((column) => !hasDefault(column));
+    const required = columns.filter(
+      (column) => !hasDefault(column) && (!replaces || column.kind === 'key'),
+    );
     const named = (name: string): Column | undefined => columns.find((each) => each.name === name);
     /** Removes the name of this table from an entry. */
     const headingIn = (entry: string): string => {
@@ -73,6 +81,7 @@ export class Names {
       columns,
       required,
       notice,
+      isStored,
 
       match: (headings) => {
         const rowid = input.unit === 'row' ? rowidIn(headings) : undefined;
@@ -117,7 +126,7 @@ export class Names {
           );
         }
         const others = absent(columns);
-        if (others.length > 0)
+        if (others.length > 0 && !replaces)
           notice(`${input.label} lacks ${others.join(', ')}, so each new row gets the default`);
       },
     };

@@ -11,7 +11,7 @@ import { Unreadable } from '../cells/faults.js';
 import type { Input } from './input.js';
 import type { FoundInputs } from './inputs.js';
 import type { Names } from './names.js';
-import { RowCheck } from './row-check.js';
+import { RowCheck, type RowRules } from './row-check.js';
 import { type Origin, type ScratchDatabase, StagedTable } from './stage.js';
 
 export interface Assignment {
@@ -59,18 +59,36 @@ export function assign(
 /** The rows between two reports of the progress. */
 const STEP_ROWS = 2000;
 
+export interface ReadingWish extends Omit<RowRules, 'values'> {
+  /** The value of `--values`. */
+  readonly values: 'input' | 'stored' | undefined;
+  /** That of the service, which an export must share to count as stored values. */
+  readonly schemaHash: string;
+}
+
+export const valuesIn = (
+  { exported }: Input,
+  { values, schemaHash }: ReadingWish,
+): RowRules['values'] =>
+  values ??
+  (exported === undefined
+    ? 'input'
+    : exported.mark?.schemaHash === schemaHash
+      ? 'stored'
+      : 'unclear');
+
 export class InputReader {
   readonly staged = new Map<MergedTable, StagedTable>();
   readonly #db: ScratchDatabase;
   readonly #names: Names;
   readonly #findings: Findings;
-  readonly #hasFiles: boolean;
+  readonly #wish: ReadingWish;
 
-  constructor(db: ScratchDatabase, names: Names, findings: Findings, hasFiles: boolean) {
-    this.#hasFiles = hasFiles;
+  constructor(db: ScratchDatabase, names: Names, findings: Findings, wish: ReadingWish) {
     this.#db = db;
     this.#names = names;
     this.#findings = findings;
+    this.#wish = wish;
   }
 
   /** Yields the part of all inputs that is read, from 0 to 1. */
@@ -81,10 +99,26 @@ export class InputReader {
       for (const size of this.#readOne(assignment)) yield (before + size) / total;
       before += assignment.input.size;
     }
+    for (const assignment of assignments) this.#allowOrphans(assignment, assignments);
     // An input that has ended early may have had those names.
     if ([...this.staged.values()].some(({ isIncomplete }) => isIncomplete)) return;
     for (const { from, to } of this.#names.unused)
       this.#findings.fault(`--map ${from}=${to} matches no table and no column: check both names`);
+  }
+
+  /** An export may have orphans. But a parent that the import leaves out must be in the cluster, unless the user says otherwise. */
+  #allowOrphans({ input, table }: Assignment, all: readonly Assignment[]): void {
+    if (valuesIn(input, this.#wish) !== 'stored') return;
+    const mark = input.exported?.mark;
+    for (const { parent } of table.references) {
+      const hasAllParents =
+        all.some(
+          (other) =>
+            other.table === parent && other.input.exported?.mark?.takenAt === mark?.takenAt,
+        ) && !mark?.leftEmpty.includes(parent.name);
+      if (hasAllParents || this.#wish.values === 'stored')
+        this.staged.get(table)?.optionalParents.add(parent);
+    }
   }
 
   *#readOne({ index, input, table }: Assignment): Generator<number> {
@@ -93,9 +127,15 @@ export class InputReader {
       this.staged.get(table) ?? new StagedTable(this.#db, table, importedColumnsOf(table));
     this.staged.set(table, staged);
     const changed = new Set<unknown>();
-    const target = this.#names.targetOf(input, table, findings.notice);
+    const rules = { ...this.#wish, values: valuesIn(input, this.#wish) };
+    const target = this.#names.targetOf(input, table, findings.notice, {
+      ...rules,
+      isStored: rules.values === 'stored',
+    });
+    // A later export is another import, even if it has the same keys.
+    staged.keyDigest.update(input.exported?.mark?.takenAt ?? '');
     let origin: Origin = [index, 0];
-    const check = new RowCheck(table, this.#hasFiles, (column, what) => {
+    const check = new RowCheck(table, rules, (column, what) => {
       if (!changed.has(column)) findings.notice(`${findings.placeOf(origin)}: ${what}`);
       changed.add(column);
     });

@@ -1,6 +1,9 @@
 /** Compares the staged rows with each other and with the cluster's rows: existing keys, duplicates and missing parents. */
 
-import type { MergedTable, Reference } from '../../engine/merged/index.js';
+import { counted } from '../../base/text/phrases.js';
+import type { MergedTable, Reference } from '../../engine/merged/table.js';
+import { importedColumnsOf } from '../../engine/recorded/import-update.js';
+import type { SqlValue } from '../../platform/ports/database.js';
 import type { ClusterRows } from './cluster-rows.js';
 import type { Findings } from './findings.js';
 import { describeValues } from './read-inputs.js';
@@ -21,22 +24,73 @@ export class RelationCheck {
     this.#findings = findings;
   }
 
-  /** Yields the part that is done, from 0 to 1. A row whose key exists is not written, so its other values cause no fault. */
-  async *run(): AsyncGenerator<number> {
-    const steps = [...this.#staged.values()].flatMap((staged) => [
-      this.#markPresent(staged),
-      ...staged.table.unique.map((columns) => this.#findDuplicates(staged, columns)),
-      ...staged.table.references.map((reference) => this.#findOrphans(staged, reference)),
-    ]);
-    for (const [at, step] of steps.entries())
-      for await (const share of step) yield (at + share) / steps.length;
+  /** Marks the rows whose keys exist. With `replaces`, it also finds their changes. Yields the part that is done, from 0 to 1. */
+  markExisting(replaces: boolean): AsyncGenerator<number> {
+    return inTurn(
+      [...this.#staged.values()].map((staged) =>
+        replaces ? this.#markChanged(staged) : this.#markExisting(staged),
+      ),
+    );
   }
 
-  async *#markPresent(staged: StagedTable): AsyncGenerator<number> {
+  /** Yields the part that is done, from 0 to 1. A row that is not written causes no fault. */
+  findFaults(): AsyncGenerator<number> {
+    return inTurn(
+      [...this.#staged.values()].flatMap((staged) => [
+        this.#findIncomplete(staged),
+        ...staged.table.unique.map((columns) => this.#findDuplicates(staged, columns)),
+        ...staged.table.references.map((reference) => this.#findOrphans(staged, reference)),
+      ]),
+    );
+  }
+
+  async *#markExisting(staged: StagedTable): AsyncGenerator<number> {
     const { table, key } = staged;
     if (await this.#cluster.isEmpty(table)) return;
     for (const { rows, share } of staged.valuesOf(key)) {
-      for (const row of await this.#cluster.find(table, key, rows)) staged.markPresent(row);
+      for (const [{ position }] of await this.#cluster.find(table, key, rows))
+        staged.markExisting(position);
+      yield share;
+    }
+  }
+
+  async *#markChanged(staged: StagedTable): AsyncGenerator<number> {
+    const { table, key, kept } = staged;
+    const names = importedColumnsOf(table).map(({ name }) => name);
+    for (const { rows, share } of staged.givenValues()) {
+      for (const [{ position, values }, cells] of await this.#cluster.find(
+        table,
+        key,
+        rows,
+        names,
+      )) {
+        const given = JSON.parse(values.at(-1) as string) as Record<string, SqlValue>;
+        const present = Object.fromEntries(
+          cells.map((cell, at) => [names[at] as string, cell as SqlValue]),
+        );
+        const changes = Object.entries(given).filter(
+          ([name, value]) => key.includes(name) || value !== present[name],
+        );
+        const after = { ...present, ...given };
+        if (changes.length === key.length) staged.markExisting(position);
+        else
+          staged.markChanged(
+            position,
+            JSON.stringify(Object.fromEntries(changes)),
+            kept.map((name) => after[name] ?? null),
+          );
+      }
+      yield share;
+    }
+  }
+
+  *#findIncomplete(staged: StagedTable): Generator<number> {
+    for (const { rows, share } of staged.incompleteRows()) {
+      for (const { origin, values } of rows)
+        this.#findings.faultAt(
+          origin,
+          `no row has this key, and a new row needs ${values[0] as string}: correct the key, or add those columns`,
+        );
       yield share;
     }
   }
@@ -53,12 +107,18 @@ export class RelationCheck {
       yield share / 2;
     }
     if (await this.#cluster.isEmpty(staged.table)) return;
-    for (const { rows, share } of staged.valuesOf(columns)) {
-      for (const { origin, values } of await this.#cluster.find(staged.table, columns, rows))
-        findings.faultAt(
-          origin,
-          `${rule} another row in the cluster has ${describeValues(columns, values)}`,
-        );
+    for (const { rows, share } of staged.valuesOf(columns, staged.key)) {
+      for (const [{ origin, values }, key] of await this.#cluster.find(
+        staged.table,
+        columns,
+        rows,
+        staged.key,
+      ))
+        if (key.some((cell, at) => cell !== values[columns.length + at]))
+          findings.faultAt(
+            origin,
+            `${rule} another row in the cluster has ${describeValues(columns, values)}`,
+          );
       yield (1 + share) / 2;
     }
   }
@@ -68,14 +128,29 @@ export class RelationCheck {
     const stagedParent = this.#staged.get(parent);
     if (stagedParent?.isIncomplete === true) return;
     const key = parent.key.map(({ name }) => name);
+    let kept = 0;
     for (const { rows, share } of staged.withoutParentIn(reference, stagedParent)) {
       const found = await this.#cluster.find(parent, key, rows);
-      for (const { origin, values } of rows.filter((row) => !found.has(row)))
-        this.#findings.faultAt(
-          origin,
-          `${describeValues(columns, values)} refers to no row of ${parent.name}, in the import or in the cluster`,
-        );
+      const orphans = rows.filter((row) => !found.has(row));
+      if (staged.optionalParents.has(parent)) kept += orphans.length;
+      else
+        for (const { origin, values } of orphans)
+          this.#findings.faultAt(
+            origin,
+            `${describeValues(columns, values)} refers to no row of ${parent.name}, in the import or in the cluster`,
+          );
       yield share;
     }
+    if (kept > 0)
+      this.#findings.notice(
+        `${staged.table.name} keeps ${counted(kept, 'row')} without a parent in ${parent.name}, as the export has`,
+      );
   }
+}
+
+async function* inTurn(
+  steps: readonly (AsyncIterable<number> | Iterable<number>)[],
+): AsyncGenerator<number> {
+  for (const [at, step] of steps.entries())
+    for await (const share of step) yield (at + share) / steps.length;
 }

@@ -1,37 +1,58 @@
-/** Orders the staged rows with their parents first. Rows that refer to each other in a cycle form one group. */
+/**
+ * Orders the staged rows with their parents first. Rows that refer to each other in a cycle form one group. The order does not
+ * depend on the cluster's rows, so one number says how far an import has got.
+ */
 
-import { fitsOneUpdate, sumOf } from './batches.js';
+import { digestOf } from '../../base/digest.js';
+import type { ImportProgress } from '../../base/import-update.js';
+import { fitsOneUpdate, type Group, split, sumOf } from './batches.js';
 import { componentsOf, type Graph, graphOf } from './components.js';
 import type { Origin, StagedRow, StagedTable } from './stage.js';
 
-export class RowOrder {
-  /** A table whose rows need no order among themselves, or tables that refer to each other. */
-  readonly #parts: readonly (StagedTable | RelatedRows)[];
+/** The rows of a table that need no order among themselves, or of tables that refer to each other. */
+interface RowList {
+  readonly id: string;
+  readonly count: number;
+  /** Marks the rows that an earlier run has passed, and that are missing now. */
+  resumeAfter(done: number): void;
+  groups(): Iterable<Group>;
+}
 
+export class RowOrder {
+  readonly #lists: readonly RowList[];
+
+  /** No row may be marked yet. */
   constructor(tables: readonly StagedTable[]) {
     const graph = graphOf(tables.length, widthOf(tables));
     for (const [node, { table }] of tables.entries())
       for (const [at, { parent }] of table.references.entries())
         graph.edges[node * graph.width + at] = tables.findIndex((each) => each.table === parent);
-    this.#parts = Array.from(componentsOf(graph), (nodes) => {
+    this.#lists = Array.from(componentsOf(graph), (nodes) => {
       const related = nodes.map((node) => tables[node] as StagedTable);
       const [first] = related as [StagedTable];
       const hasCycle = first.table.references.some(({ parent }) =>
         related.some(({ table }) => table === parent),
       );
-      return hasCycle ? new RelatedRows(related) : first;
+      return hasCycle ? new RelatedRows(related) : plainListOf(first);
     });
+  }
+
+  /** Call this once the existing rows are marked. */
+  resume(progress: ImportProgress): void {
+    for (const list of this.#lists) list.resumeAfter(progress[list.id] ?? 0);
   }
 
   /** Yields a row and the length of each cycle that fits into no update. */
   *longCycles(): Generator<{ readonly origin: Origin; readonly rows: number }> {
-    for (const part of this.#parts) if (part instanceof RelatedRows) yield* part.longCycles();
+    for (const list of this.#lists) if (list instanceof RelatedRows) yield* list.longCycles();
   }
 
-  *groups(): Generator<readonly StagedRow[]> {
-    for (const part of this.#parts) {
-      if (part instanceof RelatedRows) yield* part.groups();
-      else for (const row of part.newRows()) yield [row];
+  /** Each list that `progress` has not finished ends with an empty group, which covers its existing rows. */
+  *groups(progress: ImportProgress): Generator<Group> {
+    for (const list of this.#lists) {
+      const { id, count } = list;
+      yield* list.groups();
+      if ((progress[id] ?? 0) < count) yield { rows: [], list: id, before: count, after: count };
     }
   }
 }
@@ -39,21 +60,44 @@ export class RowOrder {
 const widthOf = (tables: readonly StagedTable[]): number =>
   Math.max(0, ...tables.map(({ table }) => table.references.length));
 
+const keysOf = ({ table, keyDigest }: StagedTable): string =>
+  `${table.description.identity} ${keyDigest.digest('hex')}`;
+
+function plainListOf(staged: StagedTable): RowList {
+  const id = digestOf(keysOf(staged));
+  return {
+    id,
+    count: staged.count,
+    resumeAfter(done) {
+      staged.markRemoved(1, Math.ceil(done));
+      if (!Number.isInteger(done)) staged.markUnfinished(Math.ceil(done));
+    },
+    *groups() {
+      for (const row of staged.writtenRows())
+        yield { rows: [row], list: id, before: row.position - 1, after: row.position };
+    },
+  };
+}
+
 /** The rows of tables that refer to each other, or of a table that refers to itself. Each row is one node. */
-class RelatedRows {
+class RelatedRows implements RowList {
+  readonly id: string;
+  readonly count: number = 0;
   readonly #tables: readonly StagedTable[];
   /** The node of each table's first row. */
   readonly #starts: number[] = [];
   readonly #graph: Graph;
 
   constructor(tables: readonly StagedTable[]) {
+    this.id = digestOf(
+      tables.map((table) => keysOf(table) + table.referenceDigest.digest('hex')).join(),
+    );
     this.#tables = tables;
-    let count = 0;
     for (const table of tables) {
-      this.#starts.push(count);
-      count += table.count;
+      this.#starts.push(this.count);
+      this.count += table.count;
     }
-    this.#graph = graphOf(count, widthOf(tables));
+    this.#graph = graphOf(this.count, widthOf(tables));
     const { edges, width } = this.#graph;
     const nodeOf = (table: StagedTable, position: number): number =>
       (this.#starts[tables.indexOf(table)] as number) + position - 1;
@@ -68,26 +112,47 @@ class RelatedRows {
     }
   }
 
+  resumeAfter(done: number): void {
+    let before = 0;
+    for (const nodes of componentsOf(this.#graph)) {
+      if (before >= done) return;
+      for (const [table, position] of nodes.map((node) => this.#placeOf(node))) {
+        table.markRemoved(position, position);
+        if (before + nodes.length > done) table.markUnfinished(position);
+      }
+      before += nodes.length;
+    }
+  }
+
   *longCycles(): Generator<{ readonly origin: Origin; readonly rows: number }> {
     for (const nodes of componentsOf(this.#graph)) {
       if (nodes.length === 1) continue;
       let size = { length: 0, bytes: 0 };
       for (const node of nodes) {
         const row = this.#rowAt(node);
-        if (row === null || fitsOneUpdate((size = sumOf([size, row])))) continue;
+        if (row === null || fitsOneUpdate((size = sumOf([size, split(row).first])))) continue;
         yield { origin: row.origin, rows: nodes.length };
         break;
       }
     }
   }
 
-  *groups(): Generator<readonly StagedRow[]> {
-    for (const nodes of componentsOf(this.#graph))
-      yield nodes.flatMap((node) => this.#rowAt(node) ?? []);
+  *groups(): Generator<Group> {
+    let before = 0;
+    for (const nodes of componentsOf(this.#graph)) {
+      const rows = nodes.flatMap((node) => this.#rowAt(node) ?? []);
+      if (rows.length > 0) yield { rows, list: this.id, before, after: before + nodes.length };
+      before += nodes.length;
+    }
   }
 
-  #rowAt(node: number): ReturnType<StagedTable['newRowAt']> {
+  #placeOf(node: number): readonly [StagedTable, number] {
     const at = this.#starts.findLastIndex((start) => start <= node);
-    return (this.#tables[at] as StagedTable).newRowAt(node - (this.#starts[at] as number) + 1);
+    return [this.#tables[at] as StagedTable, node - (this.#starts[at] as number) + 1];
+  }
+
+  #rowAt(node: number): StagedRow | null {
+    const [table, position] = this.#placeOf(node);
+    return table.writtenRowAt(position);
   }
 }

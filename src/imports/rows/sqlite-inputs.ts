@@ -3,12 +3,16 @@
 import { existsSync, realpathSync } from 'node:fs';
 import { HearsayError } from '../../base/errors.js';
 import { orElse } from '../../base/or-else.js';
-import { JSON_TEXT } from '../../engine/merged/index.js';
-import { quoted } from '../../engine/sql/index.js';
-import { openImage, type SqlDatabase } from '../../engine/sqlite/index.js';
+import { JSON_TEXT } from '../../engine/merged/column-kinds.js';
+import { MERGED_MARK } from '../../engine/merged/stored-layout.js';
+import { readNote } from '../../engine/sql/schema-notes.js';
+import { quoted } from '../../engine/sql/schema.js';
+import { openImage } from '../../engine/sqlite/pages/paged-database.js';
+import type { SqlDatabase } from '../../engine/sqlite/sql-database.js';
 import { fileBytes } from '../../platform/files/file-bytes.js';
 import { reasonOf } from '../../platform/files/remedies.js';
 import { exactJsonIn } from '../cells/json-values.js';
+import { EXPORT_MARK, MARK_NOTE } from '../formats/export-mark.js';
 import { piecesOf, SQLITE_JOURNALS, SQLITE_MAGIC, watchingFile } from '../formats/files.js';
 import { expectFinished, readableImage, storedRows, unreadable } from '../formats/sqlite-file.js';
 import type { Input, InputRow, Target } from './input.js';
@@ -18,7 +22,7 @@ import { converted } from './values.js';
 /** Only weighs a table against text files in the progress. */
 const ROW_BYTES = 50;
 
-const TABLES = `SELECT name FROM sqlite_schema
+const TABLES = `SELECT name, sql FROM sqlite_schema
   WHERE type = 'table' AND name NOT LIKE 'sqlite\\_%' ESCAPE '\\' ORDER BY name`;
 
 /** Throws HearsayError INVALID if the file is damaged or in use. */
@@ -32,13 +36,16 @@ export async function sqliteInputs(
   try {
     const database = await openFile(path);
     onEnd(() => database.close());
-    return database.all<{ name: string }>(TABLES).map(({ name }) => {
+    const mark = EXPORT_MARK.safeParse(orElse(() => readNote(database, MARK_NOTE), null)).data;
+    return database.all<{ name: string; sql: string }>(TABLES).map(({ name, sql }) => {
       const label = `${path}, table ${name}`;
       const count = (): number =>
         Number(database.get(`SELECT count(*) AS count FROM ${quoted(name)}`)?.['count']);
       return {
         name,
         label,
+        path,
+        ...(sql.includes(`CONSTRAINT ${MERGED_MARK} `) && { exported: { mark } }),
         unit: 'row',
         // A virtual table may lack its module. That matters only if the table is read.
         size: ROW_BYTES * orElse(count, 0),
@@ -127,10 +134,12 @@ function* rowsOf(
     const fields: Record<string, unknown> = {};
     for (const [at, column] of filled.entries()) {
       const value = values[at] ?? null;
-      fields[column.name] =
-        typeof value === 'string' && column.type === JSON_TEXT
-          ? exactJsonIn(column.name, value)
-          : converted(column, value);
+      if (target.isStored) fields[column.name] = value;
+      else
+        fields[column.name] =
+          typeof value === 'string' && column.type === JSON_TEXT
+            ? exactJsonIn(column.name, value)
+            : converted(column, value);
     }
     yield { number: ++number, fields };
   }

@@ -1,8 +1,10 @@
 /** Keeps the checked rows of an import in a temporary database, so that the command's memory does not grow with them. */
 
-import type { Column, MergedTable, Reference } from '../../engine/merged/index.js';
+import { createHash } from 'node:crypto';
+import type { Column } from '../../engine/merged/column.js';
+import type { MergedTable, Reference } from '../../engine/merged/table.js';
 import type { SqlValue, StateDatabase } from '../../platform/ports/database.js';
-import type { Size } from './batches.js';
+import { fixedBytesOf, type SentRow } from './batches.js';
 import type { CheckedRow } from './row-check.js';
 
 export type ScratchDatabase = Required<Pick<StateDatabase, 'exec' | 'run' | 'arrays'>>;
@@ -23,28 +25,37 @@ export interface Slice {
   readonly share: number;
 }
 
-export interface StagedRow extends Size {
-  readonly table: MergedTable;
-  readonly json: string;
+export interface StagedRow extends SentRow {
+  readonly position: number;
+  readonly origin: Origin;
 }
+
+/** What the import does with a row. A `removed` row is missing, although an earlier run of this import has passed it. */
+export type Fate = 'new' | 'existing' | 'changed' | 'removed';
 
 /** The rows that one statement visits. */
 const SLICE_ROWS = 1000;
 
-const IN_SLICE = 'own.position BETWEEN ? AND ? AND NOT own.is_present';
+const isWritten = (row: string): string => `${row}.fate IN ('new', 'changed')`;
 
-/** The rows of one table. Those that the cluster has already are marked as present, and only serve as parents. */
+/** The rows of one table. Those that the cluster has already, and that stay unchanged, only serve as parents. */
 export class StagedTable {
   readonly table: MergedTable;
   readonly key: readonly string[];
+  /** The columns that keys, unique lists and references have. */
+  readonly kept: readonly string[];
   count = 0;
-  present = 0;
   /** An input could not be read to its end, so rows may be missing. */
   isIncomplete = false;
+  /** The parents that an input may lack, because it is an export with orphans. */
+  readonly optionalParents = new Set<MergedTable>();
+  /** Identify the rows in a repeat of this import, even if their other values were corrected. */
+  readonly keyDigest = createHash('sha256');
+  readonly referenceDigest = createHash('sha256');
   readonly #db: ScratchDatabase;
   readonly #name: string;
-  /** The indexes of the columns that keys, unique lists and references have. */
-  readonly #kept: readonly number[];
+  readonly #keptIndexes: readonly number[];
+  readonly #referringIndexes: readonly number[];
   readonly #insert: string;
 
   constructor(db: ScratchDatabase, table: MergedTable, columns: readonly Column[]) {
@@ -52,81 +63,139 @@ export class StagedTable {
     this.key = table.key.map(({ name }) => name);
     this.#db = db;
     this.#name = `"rows of ${table.name}"`;
-    const lists = [this.key, ...table.unique, ...table.references.map((each) => each.columns)];
-    this.#kept = columns.flatMap(({ name }, at) => (lists.flat().includes(name) ? at : []));
-    const kept = listOf(this.#kept.map((at) => (columns[at] as Column).name));
-    db.exec(`CREATE TABLE ${this.#name} (
-      position INTEGER PRIMARY KEY, is_present, input, number, bytes, ${kept}, json, UNIQUE (${listOf(this.key)}))`);
+    const referring = table.references.flatMap((each) => each.columns);
+    const indexesOf = (names: readonly string[]): number[] =>
+      columns.flatMap(({ name }, at) => (names.includes(name) ? at : []));
+    this.#keptIndexes = indexesOf([...this.key, ...table.unique.flat(), ...referring]);
+    this.#referringIndexes = indexesOf(referring);
+    this.kept = this.#keptIndexes.map((at) => (columns[at] as Column).name);
+    db.exec(`CREATE TABLE ${this.#name} (position INTEGER PRIMARY KEY, fate, input, number, kind, bytes, lacking,
+      ${listOf(this.kept)}, json, given, UNIQUE (${listOf(this.key)}))`);
     for (const [at, list] of table.unique.entries())
       db.exec(`CREATE INDEX "${at} of ${table.name}" ON ${this.#name} (${listOf(list)})`);
-    this.#insert = `INSERT OR IGNORE INTO ${this.#name} VALUES (?, 0, ?, ?, ?, ${'?, '.repeat(this.#kept.length)}?)`;
+    this.#insert = `INSERT OR IGNORE INTO ${this.#name} VALUES (?, 'new', ?, ?, ?, ?, ?, ${'?, '.repeat(this.kept.length)}?, ?)`;
   }
 
   /** Adds a row whose key is right. Returns the origin of an earlier row with that key instead, if there is one. */
-  add([input, number]: Origin, { stored, bytes, json }: CheckedRow): Origin | null {
-    const params: SqlValue[] = [this.count + 1, input, number, bytes];
-    for (const at of this.#kept) params.push(stored[at] ?? null);
-    params.push(json);
+  add(
+    [input, number]: Origin,
+    { stored, kind, bytes, lacking, json, given }: CheckedRow,
+  ): Origin | null {
+    const params: SqlValue[] = [this.count + 1, input, number, kind, bytes, lacking];
+    for (const at of this.#keptIndexes) params.push(stored[at] ?? null);
+    params.push(json, given);
+    const key = stored.slice(0, this.key.length) as SqlValue[];
     if (this.#db.run(this.#insert, params) === 1) {
       this.count++;
+      this.keyDigest.update(JSON.stringify(key));
+      if (this.#referringIndexes.length > 0)
+        this.referenceDigest.update(JSON.stringify(this.#referringIndexes.map((at) => stored[at])));
       return null;
     }
     const terms = this.key.map((name) => `${columnOf(name)} = ?`).join(' AND ');
-    const key = stored.slice(0, this.key.length) as SqlValue[];
     const [rival] = this.#db.arrays(`SELECT input, number FROM ${this.#name} WHERE ${terms}`, key);
     return rival as unknown as Origin;
   }
 
-  markPresent({ position }: StagedValues): void {
-    this.#db.run(`UPDATE ${this.#name} SET is_present = 1 WHERE position = ?`, [position]);
-    this.present++;
+  countOf(fate: Fate): number {
+    return this.#db.arrays(`SELECT count(*) FROM ${this.#name} WHERE fate = ?`, [
+      fate,
+    ])[0]?.[0] as number;
   }
 
-  /** Yields slices of the new rows that have no null in these columns. */
-  valuesOf(columns: readonly string[]): Generator<Slice> {
-    return this.#slices(listOf(columns), isFilled(columns));
+  /** Returns the number of the rows to write, and the length of their JSON. */
+  writtenSize(): { readonly rows: number; readonly length: number } {
+    const [[rows, length] = []] = this.#db.arrays(
+      `SELECT count(*), total(length(json)) FROM ${this.#name} own WHERE ${isWritten('own')}`,
+      [],
+    );
+    return { rows: rows as number, length: length as number };
+  }
+
+  markExisting(position: number): void {
+    this.#db.run(`UPDATE ${this.#name} SET fate = 'existing' WHERE position = ?`, [position]);
+  }
+
+  /** `changes` has the key and the differing values, and `kept` has the values that those columns will then have. */
+  markChanged(position: number, changes: string, kept: readonly SqlValue[]): void {
+    const terms = this.kept.map((name) => `${columnOf(name)} = ?`).join();
+    this.#db.run(
+      `UPDATE ${this.#name} SET fate = 'changed', kind = 'changes', json = ?, bytes = ?, ${terms} WHERE position = ?`,
+      [changes, fixedBytesOf(this.table) + Buffer.byteLength(changes), ...kept, position],
+    );
+  }
+
+  /** Marks the missing rows among these. */
+  markRemoved(first: number, last: number): void {
+    this.#db.run(
+      `UPDATE ${this.#name} SET fate = 'removed' WHERE position BETWEEN ? AND ? AND fate = 'new'`,
+      [first, last],
+    );
+  }
+
+  /** Sends an existing row of an export again, whose long texts an earlier run has left incomplete. */
+  markUnfinished(position: number): void {
+    this.#db.run(
+      `UPDATE ${this.#name} SET fate = 'changed', kind = 'changes' WHERE position = ? AND fate = 'existing' AND kind = 'stored'`,
+      [position],
+    );
+  }
+
+  /** Yields the rows to write that have no null in these columns. Their values are those columns, and then the `others`. */
+  valuesOf(columns: readonly string[], others: readonly string[] = []): Generator<Slice> {
+    return this.#slices(listOf([...columns, ...others]), isFilled(columns));
+  }
+
+  /** Yields the rows' keys, each followed by what `--replace` gives that row. */
+  givenValues(): Generator<Slice> {
+    return this.#slices(`${listOf(this.key)}, given`, 'given IS NOT NULL');
+  }
+
+  /** Yields the new rows that lack required columns. Their one value names those. */
+  incompleteRows(): Generator<Slice> {
+    return this.#slices('lacking', "fate = 'new' AND lacking IS NOT NULL");
   }
 
   /** Like `valuesOf`, for the rows whose parent is not among the rows of `parent`. */
   withoutParentIn({ columns }: Reference, parent?: StagedTable): Generator<Slice> {
     if (parent === undefined) return this.valuesOf(columns);
-    const found = `SELECT 1 FROM ${parent.#name} other WHERE ${areEqual(parent.key, columns)}`;
+    const found = `SELECT 1 FROM ${parent.#name} other WHERE ${areEqual(parent.key, columns)} AND other.fate != 'removed'`;
     return this.#slices(listOf(columns), `${isFilled(columns)} AND NOT EXISTS (${found})`);
   }
 
-  /** Yields the new rows that repeat these columns of an earlier new row. Their values are that row's origin, and then those columns. */
+  /** Yields the rows to write that repeat these columns of an earlier such row. Their values are that row's origin, and then those columns. */
   duplicatesIn(columns: readonly string[]): Generator<Slice> {
     const first = (column: string): string =>
       `(SELECT other.${column} FROM ${this.#name} other
-        WHERE ${areEqual(columns, columns)} AND NOT other.is_present ORDER BY other.position LIMIT 1)`;
+        WHERE ${areEqual(columns, columns)} AND ${isWritten('other')} ORDER BY other.position LIMIT 1)`;
     return this.#slices(
       `${first('input')}, ${first('number')}, ${listOf(columns)}`,
       `${first('position')} < own.position`,
     );
   }
 
-  /** Yields the new rows that have a new parent. Their one value is the parent's position. */
+  /** Yields the rows to write that have a staged parent. Their one value is the parent's position. */
   parentsIn({ columns }: Reference, parent: StagedTable): Generator<Slice> {
     const position = `(SELECT other.position FROM ${parent.#name} other
-      WHERE ${areEqual(parent.key, columns)} AND NOT other.is_present)`;
+      WHERE ${areEqual(parent.key, columns)})`;
     return this.#slices(position, `${position} IS NOT NULL`);
   }
 
-  /** Yields the new rows in the order of their inputs. */
-  *newRows(): Generator<StagedRow> {
-    for (const { rows } of this.#slices('json, bytes', '1'))
-      for (const row of rows) yield this.#rowOf(row.values);
+  /** Yields the rows to write in the order of their inputs. */
+  *writtenRows(): Generator<StagedRow> {
+    for (const { rows } of this.#slices('kind, json, bytes', '1'))
+      for (const row of rows) yield this.#rowOf(row);
   }
 
-  /** Returns null if the row is present. */
-  newRowAt(position: number): (StagedRow & { readonly origin: Origin }) | null {
-    const [row] = this.#select('json, bytes', '1', position, position);
-    return row ? Object.assign(this.#rowOf(row.values), { origin: row.origin }) : null;
+  /** Returns null if the row is not written. */
+  writtenRowAt(position: number): StagedRow | null {
+    const [row] = this.#select('kind, json, bytes', '1', position, position);
+    return row ? this.#rowOf(row) : null;
   }
 
-  #rowOf(values: readonly SqlValue[]): StagedRow {
-    const [json, bytes] = values as [string, number];
-    return { table: this.table, json, length: json.length, bytes };
+  #rowOf({ position, origin, values }: StagedValues): StagedRow {
+    const [kind, json, bytes] = values as [SentRow['kind'], string, number];
+    return { table: this.table, kind, json, length: json.length, bytes, position, origin };
   }
 
   *#slices(values: string, condition: string): Generator<Slice> {
@@ -138,7 +207,7 @@ export class StagedTable {
 
   #select(values: string, condition: string, first: number, last: number): StagedValues[] {
     const sql = `SELECT position, input, number, ${values} FROM ${this.#name} own
-      WHERE ${IN_SLICE} AND ${condition} ORDER BY position`;
+      WHERE own.position BETWEEN ? AND ? AND ${isWritten('own')} AND ${condition} ORDER BY position`;
     return this.#db.arrays(sql, [first, last]).map((row) => ({
       position: row[0] as number,
       origin: [row[1] as number, row[2] as number],

@@ -44,7 +44,8 @@ export class AdmittedConnection {
     if (next instanceof HearsayError) return next.retriable ? undefined : reject(connection, next);
     if (
       next.user !== this.admitted.user ||
-      next.isAdministrator !== this.admitted.isAdministrator
+      next.isAdministrator !== this.admitted.isAdministrator ||
+      next.isReader !== this.admitted.isReader
     ) {
       return reject(
         connection,

@@ -5,15 +5,15 @@ import { areClaims, type Claims, CLAIMS_FORM } from '../../base/claims.js';
 import { HearsayError } from '../../base/errors.js';
 import { openKeys } from './key-files.js';
 import { readKeys, type SharedKey, signingKey } from './shared-keys.js';
-import { isUser, makeToken, TOKEN_DAYS_MAX, USER_FORM } from './tokens.js';
+import { isUser, makeToken, TOKEN_DAYS_MAX, USER_FORM, ROLES } from './tokens.js';
 
 export type TokenOptions = {
   /** The service sees this text as `user`. */
   readonly user: string;
   /** The lifetime. The expiry is rounded up to a whole second. @default 3600 */
   readonly ttlSeconds?: number;
-  /** An `admin` may also manage the cluster. @default 'user' */
-  readonly role?: 'user' | 'admin';
+  /** An `admin` may also manage the cluster. A `reader` may read all tables, and write nothing. @default 'user' */
+  readonly role?: 'user' | 'reader' | 'admin';
   /** What the service may know about the user, such as `{ roles: ['manager'] }`. The user can read them. */
   readonly claims?: Claims;
 } & (
@@ -43,8 +43,8 @@ export async function createToken(options: TokenOptions): Promise<string> {
     );
   }
   if (!isUser(user)) throw invalid(`user must be ${USER_FORM}`);
-  if (role !== 'user' && role !== 'admin')
-    throw invalid("role must be user or admin; put the service's own roles into claims");
+  if (!ROLES.includes(role))
+    throw invalid("role must be user, reader or admin; put the service's own roles into claims");
   if (claims !== undefined && !areClaims(claims)) throw invalid(`claims must be ${CLAIMS_FORM}`);
   if (!Number.isInteger(ttlSeconds) || ttlSeconds < 1 || ttlSeconds > TTL_SECONDS_MAX) {
     throw invalid(

@@ -55,10 +55,11 @@ export class TokenGate implements Transport {
   visitorAt(connection: Connection): Visitor | null {
     const held = this.#admitted.get(connection);
     if (held === undefined) return null;
-    const { user, isAdministrator } = held.admitted;
+    const { user, isAdministrator, isReader = false } = held.admitted;
     return {
       user,
       isAdministrator,
+      isReader,
       get claims() {
         return held.admitted.claims;
       },
@@ -129,8 +130,11 @@ export class TokenGate implements Transport {
     if (!path.startsWith('/v1/watch/'))
       return unauthorized(`only a watch takes access_token: ${remedy}`);
     const visitor = await this.#verify(urlToken);
-    if (visitor instanceof HearsayError || !visitor.isAdministrator) return visitor;
-    return unauthorized(`an administrator's token must not be in a URL: ${remedy}`);
+    if (visitor instanceof HearsayError || !(visitor.isAdministrator || visitor.isReader))
+      return visitor;
+    return unauthorized(
+      `${visitor.isReader ? "a reader's" : "an administrator's"} token must not be in a URL: ${remedy}`,
+    );
   }
 
   /** Returns the token's user, or the refusal. */

@@ -22,7 +22,9 @@ import type { Visitor } from '../ports/visitor.js';
 import { branchSignature, type PublicTokenKey, withBranchSignature } from './branch/tokens.js';
 import { readKeys, type SharedKey } from './shared-keys.js';
 
-export type Role = 'user' | 'admin';
+export const ROLES = ['user', 'reader', 'admin'] as const;
+
+export type Role = (typeof ROLES)[number];
 
 export interface TokenWish {
   readonly user: string;
@@ -219,6 +221,7 @@ export function admittedBy(
     user: sub,
     // A provider's roles concern other systems, and its users may be able to edit their claims.
     isAdministrator: issuer === 'cluster' && role === 'admin',
+    isReader: issuer === 'cluster' && role === 'reader',
     claims: issuer === 'provider' ? payload : areClaims(claims) ? claims : NO_CLAIMS,
     issuer,
     id: idOf(token, payload),

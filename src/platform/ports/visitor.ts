@@ -7,6 +7,8 @@ export interface Visitor {
   readonly user: string;
   /** The client may also operate the cluster. */
   readonly isAdministrator: boolean;
+  /** The client may read all tables, and may write nothing. */
+  readonly isReader?: boolean;
   /** The verified claims of the current token. A renewal replaces them. */
   readonly claims: Claims;
   /** Extends the client's connection with a new token. Absent for an HTTP request. */

@@ -7,6 +7,7 @@ import type { HttpAnswer, HttpRequest } from '../../platform/ports/transport.js'
 import { errorAnswer, jsonAnswer } from '../http/answers.js';
 import { expectRoom } from '../http/api.js';
 import { argumentsIn, expectOpen, readOptions, userOf } from '../http/request.js';
+import { expectWriter } from '../shared/operator-guard.js';
 import type { FrontendFiles } from './frontend-files.js';
 import { download } from './http-download.js';
 import { type Ask, NO_BYTES, requestOf } from './pieces.js';
@@ -48,6 +49,7 @@ export async function answerFileRequest(
     );
   }
   const user = userOf(request, options.user);
+  if (!isDownload && !link) expectWriter(request, 'an upload');
   expectRoom(request);
   const grant = await files.grant({ scope, key: argumentsIn(options.args), hash }, user, request);
   if (grant === null)

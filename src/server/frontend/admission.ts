@@ -20,7 +20,12 @@ import type {
   Restamp,
   Updated,
 } from '../../wire/messages.js';
-import { expectOperator, type Requester } from '../shared/operator-guard.js';
+import {
+  expectOperator,
+  expectReader,
+  expectWriter,
+  type Requester,
+} from '../shared/operator-guard.js';
 import type { MadeUpdate } from '../../frontend/state.js';
 
 export type ClientRequest = MadeUpdate | ClientQuery | ClientLookup;
@@ -63,6 +68,7 @@ export class RequestCheck {
     expectOwnName(request, visitor);
     const { kind, operation, args, user } = request;
     const wanted = kind === 'client-query' ? 'query' : 'update';
+    if (wanted === 'update') expectWriter(sender, operation);
     const found = this.#operations.get(operation) ?? builtInFor(request, wanted, sender);
     // `parse` throws an error that suggests similar names.
     if (found?.kind !== wanted) this.#service.parse(wanted, operation, args, user);
@@ -97,7 +103,8 @@ function builtInFor(
   const found = BUILT_INS.get(request.operation);
   if (found?.kind !== wanted || found.caller === 'member') return undefined;
   if (found.caller !== 'operator') return found.description;
-  expectOperator(sender, wanted === 'query' ? 'SQL' : request.operation);
+  if (wanted === 'query') expectReader(sender, 'SQL');
+  else expectOperator(sender, request.operation);
   if (request.kind !== 'client-query' || request.watch === undefined) return found.description;
   throw new HearsayError('INVALID', 'SQL cannot be watched: add a query to the service');
 }

@@ -6,7 +6,7 @@ import { expectOwnSession } from '../../base/session-owner.js';
 import type { Visitor } from '../../platform/ports/visitor.js';
 import type { LinkId } from '../../platform/runtime/links.js';
 import type { ClientToFrontend, Message } from '../../wire/messages.js';
-import { objectionToOperator } from '../shared/operator-guard.js';
+import { objectionToOperator, objectionToReader } from '../shared/operator-guard.js';
 import type { ClientRequest, Sender } from './admission.js';
 import { OwnPages } from './own-pages.js';
 
@@ -91,6 +91,10 @@ export class ClientAccess {
 
   /** Returns the reason why the client may not send this message, or null. */
   objectionTo(link: LinkId, message: Message): HearsayError | null {
+    const isExport =
+      (message.kind === 'get-backup' && message.rows != null) ||
+      (message.kind === 'stored-file' && message.action === 'read');
+    if (isExport) return objectionToReader(this.senderAt(link), 'an export');
     const action = OPERATOR_ACTIONS[message.kind as ClientToFrontend['kind']];
     return action ? objectionToOperator(this.senderAt(link), action) : null;
   }

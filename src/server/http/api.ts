@@ -8,7 +8,7 @@ import {
 } from '../../base/operation-description.js';
 import { SQL } from '../../base/sql-query.js';
 import type { HttpAnswer, HttpRequest, HttpService } from '../../platform/ports/transport.js';
-import { expectOperator } from '../shared/operator-guard.js';
+import { expectOperator, expectReader } from '../shared/operator-guard.js';
 import {
   argumentsIn,
   type HttpOptions,
@@ -47,7 +47,7 @@ export const ROUTES = {
   'watch/': route('GET', ['args', 'lastEventId', 'user', 'consistency', 'timeoutMs']),
   key: route('GET', ['user']),
   'openapi.json': route('GET', ['user']),
-  sql: route('POST', QUERY_OPTIONS, 'SQL'),
+  sql: route('POST', QUERY_OPTIONS),
   changes: route('GET', ['after', 'follow', 'user'], 'the change feed'),
 };
 
@@ -106,6 +106,7 @@ export class Api implements HttpService {
     }
     const options = readOptions(query, names);
     const asked = { request, options, user: userOf(request, options.user) };
+    if (what === 'sql') expectReader(request, 'SQL');
     if (operatorAction !== null) expectOperator(request, operatorAction);
     switch (what) {
       case 'key':

@@ -15,6 +15,8 @@ import type { Service } from '../../engine/service/define.js';
 import { filesOfFolder, findImportFiles } from '../../imports/seed/find.js';
 import { importSourceOf, sourceOf } from '../../imports/seed/source.js';
 import { ImportSummary } from '../../imports/seed/summary.js';
+import { importWithoutSeed, readingsAt } from '../../imports/seed/without-seed.js';
+import type { Rename } from '../../imports/rows/names.js';
 import type { Import } from '../shared/initial-hash.js';
 import type { FoundFiles, Reading } from '../../imports/formats/files.js';
 import {
@@ -46,6 +48,8 @@ export interface InitialStateWanted {
   readonly importFrom: string | null;
   /** How to read the files, whatever `seed` says. No value is undefined. */
   readonly options?: RecordOptions;
+  /** The entries of `--map`, for a service whose `seed` reads no file. */
+  readonly renames?: readonly Rename[] | undefined;
   /** Reports progress from 0 to 1. Not called if there is nothing to build. */
   readonly onProgress: (done: number) => void;
   /** Reports what the import has read or skipped. */
@@ -201,21 +205,25 @@ const hashNow = (service: Service, state: InitialState): Promise<string> =>
 
 /** Imports a state. Returns `kept` if that was built from the same files. */
 async function imported(
-  { service, options = {}, onProgress, onNotice }: InitialStateWanted,
+  wanted: InitialStateWanted,
   seeding: Seeding,
   from: string,
   kept: InitialState | null,
 ): Promise<InitialState | SeedFailure> {
+  const { service, options = {}, renames = [], onProgress, onNotice } = wanted;
   const made = hasInitialState(from) ? await readKept(service, from) : null;
   if (made !== null) return made.stateHash === kept?.stateHash ? kept : made;
-  if (!(await seeding.asksForFiles())) {
-    const message = `service ${service.name} begins empty: there is nothing to import`;
-    throw new HearsayError('INVALID', message);
-  }
-  const files = await findImportFiles(from);
   // With options, the same files may give another state.
-  const hasOptions = Object.keys(options).length > 0;
-  if (!hasOptions && kept?.readings !== undefined && files.answersLike(kept.readings)) return kept;
+  const mayKeep = Object.keys(options).length === 0 && renames.length === 0;
+  if (!(await seeding.asksForFiles()))
+    return withoutSeed(wanted, seeding, from, mayKeep ? kept : null);
+  if (renames.length > 0)
+    throw new HearsayError(
+      'INVALID',
+      `the seed of ${service.name} chooses the names: leave --map out`,
+    );
+  const files = await findImportFiles(from);
+  if (mayKeep && kept?.readings !== undefined && files.answersLike(kept.readings)) return kept;
   onProgress(0);
   const notices = new Set<string>();
   const summary = new ImportSummary(files);
@@ -238,6 +246,46 @@ async function imported(
   onProgress(1);
   for (const sentence of [...summary.sentences(), ...notices]) onNotice?.(sentence);
   return { ...built, readings: files.readings() };
+}
+
+/** Fills the declared tables from the files of the same names. */
+async function withoutSeed(
+  {
+    service,
+    options: notation = {},
+    renames = [],
+    onProgress,
+    onNotice = () => {},
+  }: InitialStateWanted,
+  seeding: Seeding,
+  path: string,
+  kept: InitialState | null,
+): Promise<InitialState | SeedFailure> {
+  if (service.recording.tables.size === 0)
+    throw new HearsayError(
+      'INVALID',
+      `service ${service.name} begins empty: there is nothing to import`,
+    );
+  const readings = await readingsAt(path);
+  if (kept !== null && filesHashOf(kept.readings ?? []) === filesHashOf(readings)) return kept;
+  try {
+    const built = await seeding.build(
+      nothing(service.name),
+      () => {},
+      onNotice,
+      (database, folder) =>
+        importWithoutSeed(
+          database,
+          { path, service, notation, renames },
+          folder,
+          onProgress,
+          onNotice,
+        ),
+    );
+    return { ...built, readings };
+  } catch (failure) {
+    return { failure, filesHash: filesHashOf(readings) };
+  }
 }
 
 /**

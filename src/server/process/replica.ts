@@ -4,8 +4,10 @@
  */
 
 import { existsSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { getHeapStatistics } from 'node:v8';
+import { openScratchDatabase } from '../../engine/sqlite/pages/scratch-database.js';
 import { type FatalError, HearsayError } from '../../base/errors.js';
 import type { Name } from '../../base/ids.js';
 import { LIMITS } from '../../base/limits.js';
@@ -148,6 +150,7 @@ function componentsOf(
   return {
     ...components,
     storage: data === null ? new MemoryStorage() : storageIn(data, service, name),
+    openScratch: () => openScratchDatabase(data ?? tmpdir()),
     measureDisk: () => (data === null ? null : spaceOfReplica(join(data, name))),
     ...stateStorage(options, (warning, topic) => sinks.sink.say('warn', warning, topic)),
     service,

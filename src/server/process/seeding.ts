@@ -34,16 +34,18 @@ export class Seeding {
     this.#folder = data === null ? null : nearestFolder(data);
   }
 
-  /** The state is readable until `release`. */
+  /** The state is readable until `release`. `addRows` runs after `seed`, and gets the folder for temporary files. */
   build(
     source: Source,
     onProgress: (done: number) => void = () => {},
     onNotice: (sentence: string) => void = () => {},
+    addRows?: (database: StateDatabase, folder: string | null) => Promise<void>,
   ): Promise<InitialState> {
     const service = this.#service;
     return this.#inDatabase(async (database) => {
       new StatementWarnings((warning) => onNotice(warning)).observe(database);
       await fillTables(service, database, source, (done) => onProgress(done * SEED_SHARE));
+      await addRows?.(database, this.#folder);
       return {
         service: service.name,
         schemaHash: service.schemaHash,

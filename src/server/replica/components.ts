@@ -1,5 +1,6 @@
 /** Components and settings of a replica's driver. */
 
+import type { ScratchDatabase } from './disk/selected-snapshot.js';
 import type { Spool } from '../../base/byte-source.js';
 import { FatalError, type HearsayError } from '../../base/errors.js';
 import type { MemberId, Name, Origin } from '../../base/ids.js';
@@ -58,6 +59,8 @@ export interface ReplicaComponents {
   readonly loading?: StateLoading;
   /** Temporary storage for logs that a joiner needs, the indexes of scopes, and the views of readers. @default in memory */
   readonly newSpool?: () => Spool;
+  /** Opens an empty database for the selected rows of an export. @default an export gets all rows */
+  readonly openScratch?: () => Promise<ScratchDatabase>;
   /** Returns null if the space is unknown. @default the disk never fills */
   readonly measureDisk?: () => DiskSpace | null;
   readonly service: Service;

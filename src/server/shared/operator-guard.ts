@@ -5,7 +5,7 @@ import type { Visitor } from '../../platform/ports/visitor.js';
 
 export interface Requester {
   /** The authenticated user. Null or absent without tokens. */
-  readonly visitor?: Pick<Visitor, 'isAdministrator'> | null;
+  readonly visitor?: Pick<Visitor, 'isAdministrator' | 'isReader'> | null;
   /** The request comes from a web page that the cluster did not serve. */
   readonly isCrossOrigin?: boolean;
 }
@@ -29,6 +29,30 @@ export function objectionToOperator(
 export function expectOperator(requester: Requester, action: string): void {
   const objection = objectionToOperator(requester, action);
   if (objection !== null) throw objection;
+}
+
+/** Like `objectionToOperator`, for an action that only reads the tables. */
+export function objectionToReader(requester: Requester, action: string): HearsayError | null {
+  if (requester.visitor == null) return objectionToOperator(requester, action);
+  if (requester.visitor.isReader === true || requester.visitor.isAdministrator) return null;
+  return new HearsayError(
+    'UNAUTHORIZED',
+    `${action} needs a token with the role admin or reader: "hearsay token make --role reader" makes one`,
+  );
+}
+
+export function expectReader(requester: Requester, action: string): void {
+  const objection = objectionToReader(requester, action);
+  if (objection !== null) throw objection;
+}
+
+/** Throws HearsayError UNAUTHORIZED for a token with the role reader. */
+export function expectWriter({ visitor }: Requester, action: string): void {
+  if (visitor?.isReader === true)
+    throw new HearsayError(
+      'UNAUTHORIZED',
+      `${action} writes, and this token has the role reader: use a token with another role`,
+    );
 }
 
 /** The answer to an operator's request at a branch that concerns another replica, or the whole cluster (rule M1). */

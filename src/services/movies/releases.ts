@@ -3,6 +3,7 @@
  * ml-10m (`movies.dat`) and ml-100k (`u.item`) have no headers and fewer tables. Their READMEs list the fields.
  */
 
+import { wrongAt } from '../../imports/cells/faults.js';
 import type { Source, SourceRow } from '../../platform/ports/source.js';
 
 export const COLUMNS = {
@@ -72,6 +73,9 @@ const OLD_RELEASES: readonly Readonly<Record<Table, string>>[] = [
   { ...NEWEST, movies: 'u.item', ratings: 'u.data' },
 ];
 
+/** An accent of UTF-8, read as Latin-1. */
+const GARBLED = /Ã[\u00a0-\u00bf]/;
+
 /** Detects the release. Falls back to the newest format, so that errors name its missing files. */
 export function releaseIn(source: Source): Release {
   const { has, plainRows } = source;
@@ -82,6 +86,7 @@ export function releaseIn(source: Source): Release {
   const tables = Object.keys(COLUMNS) as Table[];
   // Of these releases only ml-10m has tags, and it is UTF-8. ml-100k and ml-1m are Latin-1.
   const encoding = has('tags.dat') ? 'utf-8' : 'latin1';
+  const isAssumed = encoding === 'latin1' && source.options?.encoding === undefined;
   return {
     ...names,
     source: {
@@ -94,6 +99,12 @@ export function releaseIn(source: Source): Release {
         const isOptional = table === 'links' || table === 'tags';
         if (old === undefined || (isOptional && !has(file))) return;
         for (const { line, fields } of plainRows(file, old.separator, { encoding })) {
+          if (isAssumed && table === 'movies' && GARBLED.test(fields.join()))
+            throw wrongAt(
+              { file, label: source.label },
+              line,
+              'looks like UTF-8, as in ml-10m: add its tags.dat, or pass --encoding to "hearsay import --data"',
+            );
           yield { line, fields: old.fieldsOf(fields) };
         }
       },

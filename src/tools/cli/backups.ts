@@ -30,9 +30,10 @@ import {
   mayBeBackup,
   readBackup,
 } from '../../server/storage/backup-file.js';
-import { SPARE_NAMES, SPARE_ROWS } from '../../engine/spare/index.js';
-import { RECENT_WRITES } from '../../engine/merged/index.js';
-import { openImage } from '../../engine/sqlite/index.js';
+import type { Selection } from '../../server/shared/selected-rows.js';
+import { SPARE_NAMES, SPARE_ROWS } from '../../engine/spare/storage.js';
+import { RECENT_WRITES } from '../../engine/merged/recent-writes.js';
+import { openImage } from '../../engine/sqlite/pages/paged-database.js';
 import { reasonOf } from '../../platform/files/remedies.js';
 import { toggle } from '../../platform/flags/options.js';
 import { inputStream, isStdin } from './streams.js';
@@ -61,6 +62,8 @@ export interface TakenBackup {
   readonly header: BackupHeader;
   readonly snapshot: ByteSource;
   readonly hasFiles?: true;
+  /** The spare values of the replica, which selected rows do not show. */
+  readonly spare?: MemberStatus['spare'];
 }
 
 export const hasFiles = (status: ClusterStatus): boolean =>
@@ -74,12 +77,12 @@ interface Attempt extends Pick<BackupHeader, 'takenAt' | 'guarantee'> {
 /** The first piece takes long: the replica builds the snapshot and syncs its disk. */
 export const BACKUP_OPTIONS = { timeoutMs: 30_000 } as const;
 
-/** Downloads a snapshot. Rejects with HearsayError, by default also if the snapshot may lack acknowledged updates. */
+/** Downloads a snapshot, with `rows` only its tables. Rejects with HearsayError, by default also if the snapshot may lack acknowledged updates. */
 export async function takeBackup(
   client: BackupClient,
   scheduler: Scheduler,
   transfer: Transfer,
-  { allowStale = false } = {},
+  { allowStale = false, rows }: { readonly allowStale?: boolean; readonly rows?: Selection } = {},
 ): Promise<TakenBackup> {
   const under = new SnapshotDownload(transfer.newSpool);
   const attempts: Attempt[] = [];
@@ -96,13 +99,13 @@ export async function takeBackup(
     let lastError = new HearsayError('UNAVAILABLE', 'no replica holds all that was acknowledged');
     try {
       if (donor !== null && cluster !== null) {
-        const snapshot = await download(client, donor, scheduler, under, transfer);
+        const snapshot = await download(client, donor, scheduler, under, transfer, rows);
         const { takenAt, guarantee } = latestCoveredBy(snapshot, attempts);
         if (guarantee === 'causal') transfer.warn(INCOMPLETE);
         for (const name of awaited) transfer.warn(printable(`warning: ${absenceNote(name)}`));
         warnOfAbsentBranches(status, donor, transfer);
         const { service, schemaHash, clusterId } = cluster;
-        const serviceBuild = replicasOf(status).find(({ name }) => name === donor)?.serviceBuild;
+        const { serviceBuild, spare } = replicasOf(status).find(({ name }) => name === donor) ?? {};
         const header = {
           ...{ service, schemaHash, clusterId, replica: donor, takenAt, guarantee },
           ...(awaited.size === 0 ? {} : { awaited: [...awaited] }),
@@ -110,7 +113,12 @@ export async function takeBackup(
           ...(serviceBuild == null ? {} : { serviceBuild }),
           bytes: snapshot.length,
         };
-        return { header, snapshot, ...(hasFiles(status) && { hasFiles: true }) };
+        return {
+          header,
+          snapshot,
+          ...(rows && { spare }),
+          ...(hasFiles(status) && { hasFiles: true }),
+        };
       }
     } catch (error) {
       if (!(error instanceof HearsayError)) throw error;
@@ -218,11 +226,12 @@ async function download(
   scheduler: Scheduler,
   under: SnapshotDownload,
   transfer: Transfer,
+  rows: Selection | undefined,
 ): Promise<ByteSource> {
   const onProgress = transfer.progressOf('downloading');
   for (;;) {
     try {
-      const part = await client.snapshotPart(replica, under.request.resume);
+      const part = await client.snapshotPart(replica, under.request.resume, rows);
       const whole = under.take({ ...part, kind: 'snapshot-part' });
       if (whole !== null) return whole;
       onProgress(under.progress);

@@ -1,3 +1,4 @@
+import { tmpdir } from 'node:os';
 import { resolve } from 'node:path';
 import { LIMITS } from '../../base/limits.js';
 import { printable } from '../../base/text/printable.js';
@@ -13,6 +14,7 @@ import { listOf, oneOf, text, valueType, wholeNumber } from '../../platform/flag
 import type { RecordOptions } from '../../platform/ports/source.js';
 import type { Service } from '../../engine/service/define.js';
 import { DEFAULT_ADMINISTRATOR, DEFAULT_SERVICE, SERVICE } from '../../server/flags.js';
+import { pause } from '../../platform/runtime/retry.js';
 import { patiently } from '../../server/files/patience.js';
 import { prepareInitialState } from '../../server/process/initial-state.js';
 import { command } from '../cli/command.js';
@@ -21,6 +23,7 @@ import { printAnswer, REMOTE_CLUSTER } from '../cli/reach.js';
 import type { Surroundings } from '../cli/surroundings.js';
 import { transferring } from '../cli/transfer.js';
 import { fileIdsIn, uploadFiles } from '../export/file-folder.js';
+import { runningCluster } from '../../imports/rows/destination.js';
 import { importRows } from '../../imports/rows/import-rows.js';
 import type { Rename } from '../../imports/rows/names.js';
 import { loadService } from '../service-file/own-service.js';
@@ -60,13 +63,21 @@ const READING = {
 
 const FOR_RUNNING_CLUSTER = {
   table: flag('--table NAME', 'fill only this table'),
-  renames: flag(
-    '--map OLD=NEW,…',
-    'the declared name for a table, a COLUMN or a TABLE.COLUMN of the files',
-    listOf(rename),
+  replaces: toggle(
+    '--replace',
+    'also update the rows whose keys exist, in the columns that the files have',
+  ),
+  isAgain: toggle(
+    '--again',
+    'also add the rows that were removed after an earlier run of this import',
+  ),
+  values: flag(
+    '--values',
+    "whether values pass their columns' schemas (input), or not (stored); default stored for an export",
+    oneOf(['input', 'stored']),
   ),
   files: flag('--files DIR', 'also store the files that "hearsay export --files" has written'),
-  isDryRun: toggle('--dry-run', 'check the rows, and write nothing'),
+  isDryRun: toggle('--dry-run', 'check the rows, count what would change, and write nothing'),
   user: flag(
     '--user USER',
     `the administrator, if there is no token (default ${DEFAULT_ADMINISTRATOR})`,
@@ -78,6 +89,11 @@ const OPTIONS = {
   folder: argument('DIR|FILE', 'the folder or file to import').required(),
   service: SERVICE.default(DEFAULT_SERVICE),
   data: flag('--data DIR', 'build the initial state of a future cluster in this data folder'),
+  renames: flag(
+    '--map OLD=NEW,…',
+    'the declared name for a table, a COLUMN or a TABLE.COLUMN of the files',
+    listOf(rename),
+  ),
   ...READING,
   ...FOR_RUNNING_CLUSTER,
 };
@@ -87,8 +103,8 @@ type ImportOptions = Values<typeof OPTIONS>;
 export const importCommand = command({
   about: 'adds the rows of files to a running cluster, or builds the initial state of a new one',
   notes: [
-    'A running cluster takes CSV, JSON Lines and SQLite files. If one row is wrong, nothing is written. Rows whose keys exist stay unchanged.',
-    "With --data, the service's seed reads a folder, a zip file or an SQLite file.",
+    'A running cluster takes CSV, JSON Lines and SQLite files. If one row is wrong or ambiguous, nothing is written. Without --replace, rows whose keys exist stay unchanged.',
+    "With --data, the service's seed reads a folder, a zip file or an SQLite file. Without a seed, the files fill the tables of their names.",
     'Exit status: 0 done, 1 refused, 2 wrong rows or arguments, 3 no answer.',
   ],
   options: OPTIONS,
@@ -121,32 +137,47 @@ const readingIn = (options: ImportOptions): RecordOptions =>
     Object.entries(options).filter(([name, value]) => name in READING && value !== undefined),
   );
 
+/** The longest time without a turn of the event loop, in which the client answers pings. */
+const BUSY_MS = 200;
+
 function fillRunningCluster(
-  { name, recording }: Service,
+  service: Service,
   options: ImportOptions,
   surroundings: Surroundings,
 ): Promise<number> {
-  const { folder: path, service, table, renames = [], files, isDryRun } = options;
-  const tables = recording.tables;
-  if (tables.size === 0)
+  const { folder: path, renames = [], files, table, values, replaces, isAgain, isDryRun } = options;
+  const { scheduler, stderr, environment } = surroundings;
+  if (service.recording.tables.size === 0)
     throw usageError(
-      `a running cluster imports only into \`tables\`, and ${name} has none: give --service FILE, or --data DIR for a new cluster`,
+      `a running cluster imports only into \`tables\`, and ${service.name} has none: give --service FILE, or --data DIR for a new cluster`,
     );
-  const hasToken = Boolean(options.cluster.token ?? surroundings.environment['HEARSAY_TOKEN']);
+  const hasToken = Boolean(options.cluster.token ?? environment['HEARSAY_TOKEN']);
   const { user = hasToken ? '' : DEFAULT_ADMINISTRATOR } = options;
   const request = {
-    ...{ path, service: name, tables, table, renames, isDryRun },
+    path,
+    service,
+    renames,
+    table,
+    values,
+    replaces,
+    isAgain,
+    isDryRun,
     notation: readingIn(options),
+  };
+  let restedAtMs = scheduler.monotonicMs();
+  const rest = async (): Promise<void> => {
+    if (scheduler.monotonicMs() - restedAtMs < BUSY_MS) return;
+    await pause(scheduler, 1);
+    restedAtMs = scheduler.monotonicMs();
   };
   return printAnswer(
     {
-      cluster: { ...options.cluster, service },
+      cluster: { ...options.cluster, service: options.service },
       options: { user, timeoutMs: LIMITS.timeoutMs },
       json: false,
     },
     surroundings,
-    (client) => {
-      const { scheduler, stderr } = surroundings;
+    async (client) => {
       const ids = files === undefined ? [] : fileIdsIn(files);
       const ask = patiently((piece) => client.askFile(piece), scheduler);
       const storeFiles =
@@ -156,15 +187,17 @@ function fillRunningCluster(
               transferring(null, surroundings, (transfer) =>
                 uploadFiles(ask, ids, files, transfer.progressOf('storing files')),
               );
-      return importRows(
-        client,
+      const lines = await importRows(
+        runningCluster(client, service.name),
         { ...request, storeFiles },
         {
-          scheduler,
+          folder: tmpdir(),
           print: new Notices(stderr).say,
-          showing: (verb, work) => showingProgress(path, stderr, work, verb),
+          showing: (verb, work) =>
+            showingProgress(path, stderr, (show) => work((done) => (show(done), rest())), verb),
         },
       );
+      return lines.join('\n');
     },
   );
 }
@@ -182,6 +215,7 @@ async function buildInitialState(
       data: resolve(data),
       importFrom: folder,
       options: readingIn(options),
+      renames: options.renames,
       onProgress,
       onNotice: new Notices(stderr).say,
     }),

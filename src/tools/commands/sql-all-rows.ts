@@ -6,6 +6,7 @@ import { runSql } from '../../client/admin/sql.js';
 import { csvLine } from '../../imports/cells/text.js';
 import type { ExactValue, StateDatabase } from '../../platform/ports/database.js';
 import { decodeSnapshot } from '../../server/replica/disk/snapshot.js';
+import { ALL_ROWS } from '../../server/shared/selected-rows.js';
 import { BACKUP_OPTIONS, inDatabase, takeBackup } from '../cli/backups.js';
 import { type ClusterChoice, reach } from '../cli/reach.js';
 import { outputStream } from '../cli/streams.js';
@@ -30,7 +31,10 @@ export async function printAllRows(
       throw new HearsayError('INVALID', 'a query plan is short: leave --all out');
     for (const warning of warnings) stderr.write(`warning: ${printable(warning)}\n`);
     await transferring(null, surroundings, async (transfer) => {
-      const { snapshot } = await takeBackup(client, scheduler, transfer, { allowStale });
+      const { snapshot } = await takeBackup(client, scheduler, transfer, {
+        allowStale,
+        rows: ALL_ROWS,
+      });
       await client.close();
       if (stderr.isTTY === true) transfer.warn('running the statement');
       const write = async (database: StateDatabase): Promise<void> => {

@@ -1,6 +1,8 @@
 import { existsSync, writeFileSync } from 'node:fs';
 import { signingKey } from '../../platform/access/shared-keys.js';
 import {
+  type Role,
+  ROLES,
   isOutdated,
   makeToken,
   readTokenKeys,
@@ -28,8 +30,8 @@ const LATER_TOKENS =
 /** Has no dot or slash, so that a misspelt file name or a part of a token does not pass as an id. */
 const TOKEN_ID = /^(?!eyJ|-$)[\w:+=-]+$/;
 
-const CLUSTER_ROLE = oneOf(['user', 'admin']);
-const ROLE: ValueType<'user' | 'admin'> = {
+const CLUSTER_ROLE = oneOf(ROLES);
+const ROLE: ValueType<Role> = {
   ...CLUSTER_ROLE,
   parse(typed, label) {
     try {
@@ -48,7 +50,11 @@ const OPTIONS = {
     '--user USER',
     "make: the token's user; revoke: revoke all tokens of this user",
   ).default(null),
-  role: flag('--role', 'an admin may also manage the cluster', ROLE).default('user'),
+  role: flag(
+    '--role',
+    'an admin may also manage the cluster; a reader may read all tables, and write nothing',
+    ROLE,
+  ).default('user'),
   claims: flag('--claims JSON', 'make: claims for the service, such as roles', claimsObject),
   days: flag('--days N', 'days until the token expires', wholeNumber(1, TOKEN_DAYS_MAX)).default(
     30,

@@ -102,7 +102,14 @@ export const MEMBERSHIP_MESSAGES = {
     },
     { since: 13 },
   ),
-  'get-backup': message(29, RELAYED_REQUEST, { requestId, name, resume, isStreamed }),
+  'get-backup': message(29, RELAYED_REQUEST, {
+    requestId,
+    name,
+    resume,
+    isStreamed,
+    /** Asks only for the tables. With a `column`, the replica may leave out the rows that lack the `value`. */
+    rows: since(13, optional(fields({ column: text(), value: longText }))),
+  }),
   'backup-part': message(19, RELAYED_REPLY, { requestId, ...part }),
 
   /** Asks for the turn to copy the state, or grants it (rule A14). `name` is the sender's, and breaks a tie. */

@@ -87,9 +87,15 @@ export function linkReferences(tables: ReadonlyMap<string, MergedTable>): void {
 export const referencesIn = (tables: ReadonlyMap<string, MergedTable>): Reference[] =>
   [...tables.values()].flatMap(({ references }) => references);
 
-export const describeReference = ({ child, columns, parent }: Reference): SqlReference => ({
+export const describeReference = ({
+  child,
+  columns,
+  parent,
+  cascades,
+}: Reference): SqlReference => ({
   table: child.name,
   columns,
   parent: parent.name,
   key: parent.key.map(({ name }) => name),
+  ...(cascades && { cascades }),
 });

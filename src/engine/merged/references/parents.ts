@@ -86,7 +86,7 @@ export function parentsNeededBy(writes: readonly MergedWrite[]): NeededParent[] 
       if (overwritten.has(cell) || removedAt(child, write.key) > at) continue;
       // An `ensure` may have no effect.
       if (write.method !== 'ensure') overwritten.add(cell);
-      if (!isWhole(key)) continue;
+      if (!isWhole(key) || write.mayLackParents === true) continue;
       const gone = removedAt(parent, key);
       if ((created.get(rowIdOf(parent, key)) ?? -1) <= gone)
         needed.push({ reference, key, childKey: write.key, isRemoved: gone >= 0 });

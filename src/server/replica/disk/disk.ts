@@ -19,6 +19,9 @@ import {
   reflectedBytes,
   snapshotOf,
 } from '../../../replica/snapshots.js';
+import { EMPTY_SNAPSHOT } from '../../../replica/state.js';
+import type { Selection } from '../../shared/selected-rows.js';
+import type { ByteSource } from '../../../base/byte-source.js';
 import type { GetBackup, GetSnapshot } from '../../../wire/messages/membership.js';
 import type { Message } from '../../../wire/messages.js';
 import { declined } from '../state/service-state.js';
@@ -30,6 +33,7 @@ import { JournalWriter } from './journal-writer.js';
 import type { RecoveredReplica } from './recovery.js';
 import { type Donation, SnapshotDonor } from './snapshot-donor.js';
 import { SnapshotSaver, type TakenSnapshot } from './snapshot-saver.js';
+import { SelectedSnapshot } from './selected-snapshot.js';
 import { SnapshotLock } from './snapshot-lock.js';
 import { packSnapshot } from './snapshot.js';
 import { SpaceReclaimer } from './space-reclaimer.js';
@@ -154,7 +158,10 @@ export class ReplicaDisk implements DriverPart {
     this.donor = new SnapshotDonor({
       scheduler,
       origin: state.self.origin,
-      take: (isBackup) => takeForOthers(context, this, isBackup),
+      take: (request) =>
+        'rows' in request && request.rows
+          ? takeRows(context, this, request.rows)
+          : takeForOthers(context, this, request.kind === 'get-backup'),
       onFailure: (error) => loop.fail(error),
       durable: () => writer.durable,
       links,
@@ -310,4 +317,36 @@ function takeForOthers(
   const isKept = backlog.hold.watch(reflectedBy(state));
   const isOutdated = (): boolean => !isKept();
   return { bytes, isOutdated, items: writer.appended, close: () => view.close() };
+}
+
+/** The tables as they are now, for an export. Of the rest it has only what makes its cursor, so a reader gets no results of updates. */
+function takeRows(
+  { state, service, scheduler, openScratch }: ReplicaContext,
+  { writer, donor }: ReplicaDisk,
+  selection: Selection,
+): Donation {
+  const { valueTimestamp, membership } = snapshotForBackup(state);
+  const view = service.view();
+  const selected =
+    selection.column === '' || openScratch === undefined
+      ? null
+      : new SelectedSnapshot(service.frozen(), selection, openScratch(), scheduler, () =>
+          donor.serve(),
+        );
+  let bytes: ByteSource | undefined;
+  return {
+    get bytes() {
+      return (bytes ??= packSnapshot(
+        { ...EMPTY_SNAPSHOT, valueTimestamp, membership },
+        selected?.rows ?? view,
+      ));
+    },
+    isReady: () => selected?.isReady !== false,
+    isOutdated: () => false,
+    items: writer.appended,
+    close() {
+      selected?.close();
+      view.close();
+    },
+  };
 }

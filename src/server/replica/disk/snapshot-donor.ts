@@ -38,6 +38,8 @@ const ACTIVE_MS = 5000;
 
 export interface Donation {
   readonly bytes: ByteSource;
+  /** Until this is true, `bytes` must not be read. @default ready at once */
+  readonly isReady?: () => boolean;
   readonly close: () => void;
   /** Whether records after the snapshot were compacted, so that a joiner could not catch up. */
   readonly isOutdated: () => boolean;
@@ -49,7 +51,7 @@ export interface SnapshotDonorInit {
   readonly scheduler: Scheduler;
   /** Unique to this start of the replica. */
   readonly origin: string;
-  readonly take: (isBackup: boolean) => Donation;
+  readonly take: (request: GetSnapshot | GetBackup) => Donation;
   /** Items of the journal that are durable. */
   readonly durable: () => number;
   readonly links: {
@@ -71,8 +73,8 @@ interface Wanted {
 
 interface Held {
   readonly taken: Donation;
-  /** A backup's snapshot lacks the absences, so no joiner may share it. */
-  readonly isBackup: boolean;
+  /** A joiner, a backup and each selection of rows get other contents, so they share no snapshot. */
+  readonly purpose: string;
   /** More than one download has begun with this snapshot. */
   isShared: boolean;
   /** The piece that was sent most recently. */
@@ -111,7 +113,11 @@ export class SnapshotDonor {
     const requestId = message.kind === 'get-backup' ? message.requestId : null;
     const earlier = this.#waiting.get(link)?.requestId ?? null;
     if (earlier !== null) this.declineSecondBackup(link, earlier);
-    const begun = resume && this.#held.find(({ hash }) => hash === resume.hash);
+    const begun =
+      resume &&
+      this.#held.find(
+        ({ hash, purpose }) => hash === resume.hash && purpose === purposeOf(message),
+      );
     const held = begun ?? this.#snapshotFor(message);
     if (held === null) {
       const code = requestId === null ? 'UNAVAILABLE' : 'OVERLOADED';
@@ -136,10 +142,10 @@ export class SnapshotDonor {
   }
 
   /** Shares or takes a snapshot. Returns null rather than displace a download, or three would displace each other for ever. */
-  #snapshotFor({ kind }: GetSnapshot | GetBackup): Held | null {
+  #snapshotFor(message: GetSnapshot | GetBackup): Held | null {
     const nowMs = this.#init.scheduler.monotonicMs();
-    const isBackup = kind === 'get-backup';
-    const newest = this.#held.findLast((held) => held.isBackup === isBackup);
+    const isBackup = message.kind === 'get-backup';
+    const newest = this.#held.findLast(({ purpose }) => purpose === purposeOf(message));
     // A backup must contain the updates that followed the previous backup.
     const mayShare = !isBackup || newest?.sent === 'none';
     if (newest !== undefined && mayShare && !this.#isPast(newest, nowMs)) {
@@ -153,7 +159,7 @@ export class SnapshotDonor {
       if (idle === undefined) return null;
       this.#drop(idle);
     }
-    return this.#take(isBackup);
+    return this.#take(message);
   }
 
   #decline(link: LinkId, requestId: number | null, code: Declined['code'], message: string): void {
@@ -185,7 +191,8 @@ export class SnapshotDonor {
     for (const [link, wanted] of this.#waiting) {
       const { held } = wanted;
       const { sent, taken } = held;
-      if (sent === 'none' && this.#init.durable() < taken.items) continue;
+      if (sent === 'none' && (this.#init.durable() < taken.items || taken.isReady?.() === false))
+        continue;
       this.#reading(held, () => this.#send(link, wanted));
       this.#waiting.delete(link);
     }
@@ -206,14 +213,14 @@ export class SnapshotDonor {
     });
   }
 
-  #take(isBackup: boolean): Held {
+  #take(message: GetSnapshot | GetBackup): Held {
     const { scheduler, take, origin } = this.#init;
     const beganMs = scheduler.monotonicMs();
-    const taken = take(isBackup);
+    const taken = take(message);
     const nowMs = scheduler.monotonicMs();
     this.longestPauseMs = Math.max(this.longestPauseMs, nowMs - beganMs);
     const held: Held = {
-      ...{ taken, isBackup, sent: 'none', sinceMs: nowMs, askedAtMs: nowMs },
+      ...{ taken, purpose: purposeOf(message), sent: 'none', sinceMs: nowMs, askedAtMs: nowMs },
       ...{ running: new RunningHash(), hashed: 0, digest: null, isShared: false },
       links: new Set(),
       hash: digestOf(new TextEncoder().encode(`${origin} ${this.#serial++}`)),
@@ -265,6 +272,9 @@ export class SnapshotDonor {
     );
   }
 }
+
+const purposeOf = (message: GetSnapshot | GetBackup): string =>
+  JSON.stringify([message.kind, 'rows' in message ? message.rows : null]);
 
 function keptMsOf({ sent, isShared, sinceMs, askedAtMs }: Held): number {
   const durationMs = sent === 'none' ? 0 : askedAtMs - sinceMs;

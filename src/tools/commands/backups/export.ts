@@ -18,7 +18,12 @@ import { fileColumnsOf, namedFiles } from '../../../engine/merged/index.js';
 import type { Service } from '../../../engine/service/define.js';
 import { patiently } from '../../../server/files/patience.js';
 import { exportsOf } from '../../../services/csv/exports.js';
-import { spareReportOf } from '../../../engine/spare/index.js';
+import { SQL, type SqlAnswer, type SqlReference } from '../../../base/sql-query.js';
+import { describeReference } from '../../../engine/merged/references/declared.js';
+import { type ExportMark, MARK_FILE, sha256Of } from '../../../imports/formats/export-mark.js';
+import { piecesOf } from '../../../imports/formats/files.js';
+import { ALL_ROWS, type Selection } from '../../../server/shared/selected-rows.js';
+import { spareReportOf } from '../../../engine/spare/summary.js';
 import { makeDirectory, writeFileAtomically } from '../../../platform/files/atomic-file.js';
 import { liveImage } from '../../../engine/sqlite/index.js';
 import { loadRestorePoint, POINT_FLAGS, type RestorePoint } from '../../archive/restore-point.js';
@@ -38,8 +43,9 @@ import { binaryOutputStream, type OutputStream, reportingBeside } from '../../cl
 import { type DiskTransfer, type Transfer, transferring } from '../../cli/transfer.js';
 import { asCsv } from '../../export/csv-file.js';
 import { downloadFiles } from '../../export/file-folder.js';
+import { hasDeclaredTables, markedImage } from '../../export/marked-image.js';
 import { portableImage } from '../../export/portable-image.js';
-import { type Selection, selectRows } from '../../export/selected-rows.js';
+import { selectRows } from '../../export/selected-rows.js';
 import { loadService } from '../../service-file/own-service.js';
 
 const selection = valueType('COLUMN=VALUE', (typed): Selection | undefined => {
@@ -72,6 +78,7 @@ type Exported = TakenBackup & Pick<RestorePoint, 'report'>;
 
 interface ExportedRows extends Pick<TakenBackup, 'header'> {
   readonly database: ByteSource;
+  readonly mark: ExportMark;
 }
 
 const cursorOf = ({ header, snapshot }: TakenBackup): string =>
@@ -105,15 +112,14 @@ export const exportCommand = command({
     }
     const exportFrom = (
       load: (transfer: DiskTransfer) => Promise<Exported>,
+      references: readonly SqlReference[],
       copyFiles?: (rows: ExportedRows, transfer: Transfer) => Promise<string[]>,
     ): Promise<string> =>
       transferring(stream === null ? to : null, surroundings, async (transfer) => {
         const taken = await load(transfer);
-        const spare = await inDatabase(
-          decodeSnapshot(taken.snapshot).database,
-          () => {},
-          spareReportOf,
-        );
+        const spare =
+          taken.spare ??
+          (await inDatabase(decodeSnapshot(taken.snapshot).database, () => {}, spareReportOf));
         if (spare !== null) {
           const lack = `the export lacks ${spare.names.join(', ')}, which the build of its replica did not declare`;
           surroundings.stderr.write(
@@ -122,14 +128,22 @@ export const exportCommand = command({
         }
         // The cut of a replay is no position in the feed, so its report replaces the cursor.
         const details = taken.report ?? `cursor ${cursorOf(taken)}`;
-        const state = await portableImage(decodeSnapshot(taken.snapshot).database, transfer);
-        // Recent writes hold the keys of removed rows and overwritten values. An older backup also has free pages.
-        const image = liveImage(state, INNER_TABLES);
-        const { database, lines } =
+        const whole = await portableImage(decodeSnapshot(taken.snapshot).database, transfer);
+        const { database, leftEmpty, lines } =
           where === undefined
-            ? { database: image, lines: [] }
-            : await selectRows(image, where, transfer);
-        const rows = { header: taken.header, database };
+            ? { database: whole, leftEmpty: [], lines: [] }
+            : await selectRows(whole, where, transfer);
+        const { header } = taken;
+        const mark = { schemaHash: header.schemaHash, takenAt: header.takenAt, leftEmpty };
+        // Recent writes hold the keys of removed rows and overwritten values. An older backup also has free pages.
+        const rows = {
+          header,
+          mark,
+          database: liveImage(
+            await markedImage(database, mark, references, transfer),
+            INNER_TABLES,
+          ),
+        };
         // The files go first, because a repeat needs the export's name to be free.
         const copied = (await copyFiles?.(rows, transfer)) ?? [];
         const written = await write(options, stream, rows, transfer);
@@ -137,24 +151,36 @@ export const exportCommand = command({
       });
     if (backup !== undefined) {
       const wanted = { ...options, service: cluster.service };
-      const words = await exportFrom((transfer) =>
-        loadRestorePoint(backup, wanted, surroundings, transfer),
+      const declared =
+        cluster.service === undefined
+          ? []
+          : (await loadService(cluster.service)).recording.references;
+      const words = await exportFrom(
+        (transfer) => loadRestorePoint(backup, wanted, surroundings, transfer),
+        declared.map(describeReference),
       );
       reporting.stdout.write(`${words}\n`);
       return 0;
     }
     const { scheduler } = surroundings;
     const service = files === undefined ? undefined : await loadService(cluster.service ?? '');
-    return printAnswer({ cluster, options: BACKUP_OPTIONS, json: false }, reporting, (client) =>
-      exportFrom(
-        (transfer) => takeBackup(client, scheduler, transfer, options),
-        async (rows, transfer) => {
-          if (files === undefined || service === undefined) return [];
-          const ask = patiently((piece) => client.askFile(piece), scheduler);
-          const ids = await fileIdsOf(rows, service);
-          return downloadFiles(ask, ids, files, transfer.progressOf('downloading files'));
-        },
-      ),
+    return printAnswer(
+      { cluster, options: BACKUP_OPTIONS, json: false },
+      reporting,
+      async (client) =>
+        exportFrom(
+          (transfer) =>
+            takeBackup(client, scheduler, transfer, { ...options, rows: where ?? ALL_ROWS }),
+          // The list of tables is the same at every replica, so it needs no quorum.
+          ((await client.query(SQL.name, {}, { consistency: 'causal' })).value as SqlAnswer)
+            .references ?? [],
+          async (rows, transfer) => {
+            if (files === undefined || service === undefined) return [];
+            const ask = patiently((piece) => client.askFile(piece), scheduler);
+            const ids = await fileIdsOf(rows, service);
+            return downloadFiles(ask, ids, files, transfer.progressOf('downloading files'));
+          },
+        ),
     );
   },
 });
@@ -191,7 +217,7 @@ const isEmptyFolder = (path: string): boolean =>
 async function write(
   { to, format }: ExportOptions,
   stream: OutputStream | null,
-  { header, database }: ExportedRows,
+  { header, database, mark }: ExportedRows,
   transfer: Transfer,
 ): Promise<string> {
   const { service, takenAt } = header;
@@ -211,6 +237,14 @@ async function write(
     for (const [name, sql] of files) {
       const file = join(to, name);
       await writing(file, () => writeFileAtomically(file, asCsv(state, sql)));
+    }
+    if (hasDeclaredTables(state)) {
+      const digests = files.map(([name]): [string, string] => [
+        name,
+        sha256Of(piecesOf(join(to, name), 0, Number.POSITIVE_INFINITY)),
+      ]);
+      const text = JSON.stringify({ ...mark, files: Object.fromEntries(digests) }, null, 2);
+      await writing(to, () => writeFileAtomically(join(to, MARK_FILE), [Buffer.from(`${text}\n`)]));
     }
     return files.map(([name]) => name);
   });

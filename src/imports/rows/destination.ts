@@ -1,0 +1,122 @@
+/** Where the rows of an import go: into a running cluster, or into the initial state of a new one. */
+
+import { HearsayError } from '../../base/errors.js';
+import { IMPORT, type ImportArguments, type ImportResult } from '../../base/import-update.js';
+import { LIMITS } from '../../base/limits.js';
+import type { SqlAnswer } from '../../base/sql-query.js';
+import { runSql } from '../../client/admin/sql.js';
+import type { PageClient } from '../../client/api.js';
+import { replicasOf } from '../../client/status/member-notes.js';
+import type { MergedTable } from '../../engine/merged/table.js';
+import { mergeWrite } from '../../engine/merged/write.js';
+import { noteProgress, runImport } from '../../engine/recorded/import-update.js';
+import type { Service } from '../../engine/service/define.js';
+import type { StateDatabase } from '../../platform/ports/database.js';
+
+export interface Destination {
+  /** Throws HearsayError unless it has these tables, and takes the rows. `needsStored` is true for an export or a correction. */
+  expectFit(
+    tables: readonly MergedTable[],
+    wish: Readonly<Record<'isDryRun' | 'needsStored', boolean>>,
+  ): Promise<void>;
+  select(sql: string): Promise<Pick<SqlAnswer, 'rows' | 'truncated'>>;
+  /** Returns how many bytes the state may grow before it reaches its quota. */
+  room(): Promise<{ readonly bytes: number; readonly quotaBytes: number }>;
+  /** Returns how many rows of each entry were written. */
+  send(args: ImportArguments): Promise<readonly number[]>;
+}
+
+/** Later updates wait longer, so that an import outlasts a failover or a restart. */
+const FIRST_ANSWER_MS = 10_000;
+
+const SAME_BUILD = 'give --service the build that the cluster runs';
+
+export function runningCluster(
+  client: Pick<PageClient, 'query' | 'update' | 'service' | 'status'>,
+  service: string,
+): Destination {
+  let notesProgress = true;
+  const update = async (args: ImportArguments, timeoutMs: number): Promise<readonly number[]> =>
+    ((await client.update(IMPORT.name, args, { timeoutMs })).result as ImportResult).added;
+
+  /** Sends an update without rows. It fails soon if the user may not import, or the cluster cannot. */
+  async function expectWritable({ name }: MergedTable, needsStored: boolean): Promise<void> {
+    try {
+      await update({ tables: [{ name, stored: [] }] }, FIRST_ANSWER_MS);
+    } catch (cause) {
+      if (!(cause instanceof HearsayError && ['INVALID', 'VERSION'].includes(cause.code)))
+        throw cause;
+      await update({ tables: [] }, FIRST_ANSWER_MS);
+      notesProgress = false;
+      if (needsStored)
+        throw new HearsayError(
+          'VERSION',
+          'an export and --replace need this release in the whole cluster: finish the upgrade first',
+          { cause },
+        );
+    }
+  }
+
+  return {
+    async expectFit(tables, { isDryRun, needsStored }) {
+      if (client.service !== service)
+        throw new HearsayError(
+          'INVALID',
+          `the cluster runs ${client.service}, not ${service}: ${SAME_BUILD}`,
+        );
+      const listing = runSql(client);
+      // The refusal of an import says more than that of SQL.
+      const rows = await listing.then(
+        (answer) => answer.rows,
+        () => undefined,
+      );
+      for (const { name, key, description } of rows === undefined ? [] : tables) {
+        const [, itsKey, itsColumns] = rows?.find(([table]) => table === name) ?? [];
+        const columns = typeof itsColumns === 'string' ? itsColumns.split(', ') : [];
+        if (
+          itsKey === key.map((column) => column.name).join(', ') &&
+          description.columns.every((column) => columns.includes(column.name))
+        )
+          continue;
+        throw new HearsayError(
+          'INVALID',
+          `the cluster has ${itsKey === undefined ? `no table ${name}` : `other columns in ${name}`}: ${SAME_BUILD}`,
+        );
+      }
+      if (!isDryRun) await expectWritable(tables[0] as MergedTable, needsStored);
+      await listing;
+    },
+
+    select: (sql) => runSql(client, sql),
+
+    async room() {
+      const rooms = replicasOf(await client.status()).flatMap(({ quota }) =>
+        quota ? { bytes: quota.bytes - quota.usedBytes, quotaBytes: quota.bytes } : [],
+      );
+      return rooms.reduce((least, room) => (room.bytes < least.bytes ? room : least), UNLIMITED);
+    },
+
+    send: ({ tables, done = {} }) =>
+      update(
+        notesProgress && Object.keys(done).length > 0 ? { tables, done } : { tables },
+        LIMITS.timeoutMs,
+      ),
+  };
+}
+
+const UNLIMITED = { bytes: Number.POSITIVE_INFINITY, quotaBytes: Number.POSITIVE_INFINITY };
+
+/** Initial data have the empty stamp, so every update wins over them. */
+export const initialState = (db: StateDatabase, { recording }: Service): Destination => ({
+  expectFit: async () => {},
+  select: async (sql) => ({
+    rows: db.all(sql).map((row) => Object.values(row) as SqlAnswer['rows'][number]),
+    truncated: false,
+  }),
+  room: async () => UNLIMITED,
+  async send(args) {
+    const result = runImport(db, recording.tables, args, (write) => mergeWrite(db, write, ''));
+    noteProgress(db, result);
+    return result.added;
+  },
+});
