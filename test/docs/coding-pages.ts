@@ -20,6 +20,7 @@ export const CODING_PAGES = [
   'coding/permissions',
   'reference/http',
   'coding/recipes',
+  'coding/imports',
   'coding/search',
   'coding/testing',
   'coding/migrations',

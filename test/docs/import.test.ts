@@ -5,8 +5,8 @@ import { tableRows } from './pages.js';
 const codesIn = (cell = ''): string[] =>
   Array.from(cell.matchAll(/`([^`]+)`/g), ([, code = '']) => code);
 
-describe('docs/reference/built-in-services.md', () => {
-  const rows = tableRows('docs/reference/built-in-services.md');
+describe('docs/reference/imports.md', () => {
+  const rows = tableRows('docs/reference/imports.md');
 
   it('shows what numbers are read as', () => {
     const numbers = rows.filter(([, is = '']) => /^`[0-9.]+`$/.test(is));
@@ -19,7 +19,9 @@ describe('docs/reference/built-in-services.md', () => {
   });
 
   it('shows values that are refused', () => {
-    const refused = rows.filter(({ length }) => length === 3).flatMap(([value]) => codesIn(value));
+    const refused = rows
+      .filter(([, , remedy = '']) => /^(?:Save|Copy|The same\.)/.test(remedy))
+      .flatMap(([value]) => codesIn(value));
     const lost = refused.filter((text) => lossIn(text) !== '');
     const doubtful = refused.filter((text) => numbersIn(text).length > 1);
     expect(doubtful).to.deep.equal(['1,000', '862.000']);
