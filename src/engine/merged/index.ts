@@ -14,10 +14,13 @@ export {
 export { placeIn } from './file-query.js';
 export { localQueriesOf, NeedsError, type Part } from './needs.js';
 export { RECENT_WRITES } from './recent-writes.js';
+export { describeReference } from './references/declared.js';
 export { countOrphans, describeOrphans, orphansSqlOf } from './references/orphans.js';
 export { Scope } from './scope.js';
 export { listOf, MERGED_MARK } from './stored-layout.js';
-export { MergedTable, type Reference } from './table.js';
+export { type Fields, MergedTable, type Reference } from './table.js';
 export { TableWriter } from './table-writer.js';
 export { type MergedTables, mergedTablesOf } from './tables.js';
 export { countDuplicates, type UniqueList } from './unique.js';
+export { type MergedWrite, mergeWrite, writePlainly } from './write.js';
+export { numbered } from './write-schedule.js';

@@ -2,8 +2,7 @@
 
 import type { ImportEntry } from '../../base/import-update.js';
 import { LIMITS } from '../../base/limits.js';
-import { JSON_TEXT } from '../../engine/merged/column-kinds.js';
-import type { Fields, MergedTable } from '../../engine/merged/table.js';
+import { type Fields, JSON_TEXT, type MergedTable } from '../../engine/merged/index.js';
 
 export interface Size {
   /** The length of the arguments as JSON. */

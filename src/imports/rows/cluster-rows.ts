@@ -2,7 +2,7 @@
 
 import { LIMITS } from '../../base/limits.js';
 import type { SqlCell } from '../../base/sql-query.js';
-import type { MergedTable } from '../../engine/merged/table.js';
+import type { MergedTable } from '../../engine/merged/index.js';
 import type { SqlValue } from '../../platform/ports/database.js';
 import type { Destination } from './destination.js';
 

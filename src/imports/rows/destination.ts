@@ -7,9 +7,8 @@ import type { SqlAnswer } from '../../base/sql-query.js';
 import { runSql } from '../../client/admin/sql.js';
 import type { PageClient } from '../../client/api.js';
 import { replicasOf } from '../../client/status/member-notes.js';
-import type { MergedTable } from '../../engine/merged/table.js';
-import { mergeWrite } from '../../engine/merged/write.js';
-import { noteProgress, runImport } from '../../engine/recorded/import-update.js';
+import { type MergedTable, mergeWrite } from '../../engine/merged/index.js';
+import { noteProgress, runImport } from '../../engine/recorded/index.js';
 import type { Service } from '../../engine/service/define.js';
 import type { StateDatabase } from '../../platform/ports/database.js';
 

@@ -1,4 +1,4 @@
-/** Collects what the user must read about an import: assumptions, and the faults that prevent it. */
+/** Collects what the user must read about an import: omissions, and the faults that prevent it. */
 
 import { HearsayError } from '../../base/errors.js';
 import { LIMITS } from '../../base/limits.js';
@@ -22,9 +22,9 @@ export class Findings {
 
   readonly notice = (sentence: string): void => void this.#notices.add(sentence);
 
-  fault(sentence: string): void {
+  readonly fault = (sentence: string): void => {
     if (this.#faultCount++ < LIMITS.importFaults) this.#faults.push(sentence);
-  }
+  };
 
   faultAt(origin: Origin, what: string): void {
     this.fault(`${this.placeOf(origin)}: ${what}`);

@@ -1,11 +1,15 @@
 /** Estimates how much an import adds to the state, by writing a sample of its rows into an empty state. */
 
-import type { Fields } from '../../engine/merged/table.js';
-import { type MergedWrite, mergeWrite, writePlainly } from '../../engine/merged/write.js';
-import { numbered } from '../../engine/merged/write-schedule.js';
-import { creationOf } from '../../engine/recorded/import-update.js';
+import {
+  type Fields,
+  type MergedWrite,
+  mergeWrite,
+  numbered,
+  writePlainly,
+} from '../../engine/merged/index.js';
+import { creationOf } from '../../engine/recorded/index.js';
 import type { Service } from '../../engine/service/define.js';
-import { openSqlDatabase } from '../../engine/sqlite/sql-database.js';
+import { openSqlDatabase } from '../../engine/sqlite/index.js';
 import type { SqlValue } from '../../platform/ports/database.js';
 import type { StagedRow, StagedTable } from './stage.js';
 

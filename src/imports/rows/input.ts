@@ -21,6 +21,8 @@ export interface Target extends Omit<TypedTable<Column>, 'onHeader'> {
   columnOfRowid(name: string, filled: readonly (Column | undefined)[]): Column | undefined;
   /** Throws HearsayError INVALID if a required column is not among these, and reports the other absent columns. */
   expectRequired(filled: readonly (Column | undefined)[], headings: readonly string[]): void;
+  /** Reports a fault after which the input can still be read. */
+  readonly fault: (sentence: string) => void;
   /** Reports an omission to the user, once. */
   readonly notice: (sentence: string) => void;
 }

@@ -53,7 +53,7 @@ export class Names {
   targetOf(
     input: Input,
     table: MergedTable,
-    notice: (sentence: string) => void,
+    { notice, fault }: Pick<Target, 'notice' | 'fault'>,
     { isStored, replaces }: Record<'isStored' | 'replaces', boolean>,
   ): Target {
     const columns = importedColumnsOf(table);
@@ -81,6 +81,7 @@ export class Names {
       columns,
       required,
       notice,
+      fault,
       isStored,
 
       match: (headings) => {

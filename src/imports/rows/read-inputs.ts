@@ -128,7 +128,7 @@ export class InputReader {
     this.staged.set(table, staged);
     const changed = new Set<unknown>();
     const rules = { ...this.#wish, values: valuesIn(input, this.#wish) };
-    const target = this.#names.targetOf(input, table, findings.notice, {
+    const target = this.#names.targetOf(input, table, findings, {
       ...rules,
       isStored: rules.values === 'stored',
     });

@@ -1,8 +1,8 @@
 /** Compares the staged rows with each other and with the cluster's rows: existing keys, duplicates and missing parents. */
 
 import { counted } from '../../base/text/phrases.js';
-import type { MergedTable, Reference } from '../../engine/merged/table.js';
-import { importedColumnsOf } from '../../engine/recorded/import-update.js';
+import type { MergedTable, Reference } from '../../engine/merged/index.js';
+import { importedColumnsOf } from '../../engine/recorded/index.js';
 import type { SqlValue } from '../../platform/ports/database.js';
 import type { ClusterRows } from './cluster-rows.js';
 import type { Findings } from './findings.js';

@@ -5,10 +5,13 @@ import { thrownText } from '../../base/errors.js';
 import { isSame } from '../../base/json/same-values.js';
 import { jsonIn } from '../../base/or-else.js';
 import { show } from '../../base/text/phrases.js';
-import type { Column } from '../../engine/merged/column.js';
-import { JSON_TEXT } from '../../engine/merged/column-kinds.js';
-import type { Fields, MergedTable } from '../../engine/merged/table.js';
-import { importedColumnsOf, isStorable } from '../../engine/recorded/import-update.js';
+import {
+  type Column,
+  type Fields,
+  JSON_TEXT,
+  type MergedTable,
+} from '../../engine/merged/index.js';
+import { importedColumnsOf, isStorable } from '../../engine/recorded/index.js';
 import type { SqlValue } from '../../platform/ports/database.js';
 import { checkArguments } from '../../wire/arguments.js';
 import { Unreadable } from '../cells/faults.js';

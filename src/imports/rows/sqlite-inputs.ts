@@ -3,12 +3,9 @@
 import { existsSync, realpathSync } from 'node:fs';
 import { HearsayError } from '../../base/errors.js';
 import { orElse } from '../../base/or-else.js';
-import { JSON_TEXT } from '../../engine/merged/column-kinds.js';
-import { MERGED_MARK } from '../../engine/merged/stored-layout.js';
-import { readNote } from '../../engine/sql/schema-notes.js';
-import { quoted } from '../../engine/sql/schema.js';
-import { openImage } from '../../engine/sqlite/pages/paged-database.js';
-import type { SqlDatabase } from '../../engine/sqlite/sql-database.js';
+import { JSON_TEXT, MERGED_MARK } from '../../engine/merged/index.js';
+import { quoted, readNote } from '../../engine/sql/index.js';
+import { openImage, type SqlDatabase } from '../../engine/sqlite/index.js';
 import { fileBytes } from '../../platform/files/file-bytes.js';
 import { reasonOf } from '../../platform/files/remedies.js';
 import { exactJsonIn } from '../cells/json-values.js';
@@ -126,7 +123,7 @@ function* rowsOf(
         `SELECT 1 FROM ${quoted(table)} WHERE typeof(${quoted(headings[at] ?? '')}) != 'null'`,
       )
     )
-      throw new HearsayError('INVALID', `${path}, table ${table}: ${match.refusalOf(at)}`);
+      target.fault(`${path}, table ${table}: ${match.refusalOf(at)}`);
   const read = [...headings, rowid].filter((_, at) => columns[at] !== undefined);
   const filled = columns.filter((column) => column !== undefined);
   let number = 0;

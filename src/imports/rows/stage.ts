@@ -1,8 +1,7 @@
 /** Keeps the checked rows of an import in a temporary database, so that the command's memory does not grow with them. */
 
 import { createHash } from 'node:crypto';
-import type { Column } from '../../engine/merged/column.js';
-import type { MergedTable, Reference } from '../../engine/merged/table.js';
+import type { Column, MergedTable, Reference } from '../../engine/merged/index.js';
 import type { SqlValue, StateDatabase } from '../../platform/ports/database.js';
 import { fixedBytesOf, type SentRow } from './batches.js';
 import type { CheckedRow } from './row-check.js';

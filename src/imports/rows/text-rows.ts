@@ -2,8 +2,7 @@
 
 import { isPlainObject } from '../../base/any-realm.js';
 import { show } from '../../base/text/phrases.js';
-import type { Column } from '../../engine/merged/column.js';
-import { JSON_TEXT } from '../../engine/merged/column-kinds.js';
+import { type Column, JSON_TEXT } from '../../engine/merged/index.js';
 import type { RecordOptions, SourceRow } from '../../platform/ports/source.js';
 import { Unreadable, wrongAt } from '../cells/faults.js';
 import type { Match } from '../cells/headings.js';

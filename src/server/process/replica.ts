@@ -7,7 +7,7 @@ import { existsSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { getHeapStatistics } from 'node:v8';
-import { openScratchDatabase } from '../../engine/sqlite/pages/scratch-database.js';
+import { openScratchDatabase, openSqlDatabase } from '../../engine/sqlite/index.js';
 import { type FatalError, HearsayError } from '../../base/errors.js';
 import type { Name } from '../../base/ids.js';
 import { LIMITS } from '../../base/limits.js';
@@ -20,7 +20,6 @@ import { hasInitialState, initialStateFile, readInitialState } from '../storage/
 import { MemoryStorage } from '../storage/memory-storage.js';
 import { ReplicaDirectory } from '../storage/replica-directory.js';
 import { spaceOfReplica } from '../../platform/files/disk-space.js';
-import { openSqlDatabase } from '../../engine/sqlite/index.js';
 import { Arithmetic } from '../../engine/environment/index.js';
 import { buildOf } from './own-build.js';
 import { isBuiltIn } from '../../services/registry.js';

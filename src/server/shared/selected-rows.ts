@@ -1,6 +1,6 @@
 /** Copies the rows that have one value in one column, such as a tenant's rows, into a new database. */
 
-import { quoted, RESERVED_PREFIX } from '../../engine/sql/schema.js';
+import { quoted, RESERVED_PREFIX } from '../../engine/sql/index.js';
 import type { ExactValue, StateDatabase } from '../../platform/ports/database.js';
 
 export interface Selection {

@@ -31,9 +31,9 @@ import {
   readBackup,
 } from '../../server/storage/backup-file.js';
 import type { Selection } from '../../server/shared/selected-rows.js';
-import { SPARE_NAMES, SPARE_ROWS } from '../../engine/spare/storage.js';
-import { RECENT_WRITES } from '../../engine/merged/recent-writes.js';
-import { openImage } from '../../engine/sqlite/pages/paged-database.js';
+import { SPARE_NAMES, SPARE_ROWS } from '../../engine/spare/index.js';
+import { RECENT_WRITES } from '../../engine/merged/index.js';
+import { openImage } from '../../engine/sqlite/index.js';
 import { reasonOf } from '../../platform/files/remedies.js';
 import { toggle } from '../../platform/flags/options.js';
 import { inputStream, isStdin } from './streams.js';

@@ -2,9 +2,9 @@
 
 import type { ByteSource } from '../../base/byte-source.js';
 import type { SqlReference } from '../../base/sql-query.js';
-import { listOf, MERGED_MARK } from '../../engine/merged/stored-layout.js';
-import { writeNote } from '../../engine/sql/schema-notes.js';
-import { openImage } from '../../engine/sqlite/pages/paged-database.js';
+import { listOf, MERGED_MARK } from '../../engine/merged/index.js';
+import { writeNote } from '../../engine/sql/index.js';
+import { openImage } from '../../engine/sqlite/index.js';
 import { type ExportMark, MARK_NOTE } from '../../imports/formats/export-mark.js';
 import type { Database } from '../../platform/ports/database.js';
 import type { DiskTransfer } from '../cli/transfer.js';

@@ -3,7 +3,7 @@
 import type { ByteSource } from '../../base/byte-source.js';
 import { HearsayError } from '../../base/errors.js';
 import { alternatives, show } from '../../base/text/phrases.js';
-import { openScratchDatabase } from '../../engine/sqlite/pages/scratch-database.js';
+import { openScratchDatabase } from '../../engine/sqlite/index.js';
 import { copySelected, type Selection } from '../../server/shared/selected-rows.js';
 import { inDatabase } from '../cli/backups.js';
 import type { DiskTransfer } from '../cli/transfer.js';

@@ -14,16 +14,15 @@ import {
 import { oneOf, valueType } from '../../../platform/flags/values.js';
 import { cursorOfSnapshot } from '../../../wire/history/cursor.js';
 import { decodeSnapshot } from '../../../server/replica/disk/snapshot.js';
-import { fileColumnsOf, namedFiles } from '../../../engine/merged/index.js';
+import { describeReference, fileColumnsOf, namedFiles } from '../../../engine/merged/index.js';
 import type { Service } from '../../../engine/service/define.js';
 import { patiently } from '../../../server/files/patience.js';
 import { exportsOf } from '../../../services/csv/exports.js';
 import { SQL, type SqlAnswer, type SqlReference } from '../../../base/sql-query.js';
-import { describeReference } from '../../../engine/merged/references/declared.js';
 import { type ExportMark, MARK_FILE, sha256Of } from '../../../imports/formats/export-mark.js';
 import { piecesOf } from '../../../imports/formats/files.js';
 import { ALL_ROWS, type Selection } from '../../../server/shared/selected-rows.js';
-import { spareReportOf } from '../../../engine/spare/summary.js';
+import { spareReportOf } from '../../../engine/spare/index.js';
 import { makeDirectory, writeFileAtomically } from '../../../platform/files/atomic-file.js';
 import { liveImage } from '../../../engine/sqlite/index.js';
 import { loadRestorePoint, POINT_FLAGS, type RestorePoint } from '../../archive/restore-point.js';
