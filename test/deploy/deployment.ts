@@ -13,11 +13,11 @@ import type { Workload } from './recipes.js';
 import { pin } from './sandbox.js';
 
 const RESTART_MS = 300;
-const PROGRAMS = ['bwrap', 'curl', 'dnsmasq', 'ip', 'kubectl', 'pgrep', 'prometheus', 'setpriv'];
+const PROGRAMS = ['bwrap', 'curl', 'dnsmasq', 'ip', 'kubectl', 'pgrep', 'setpriv'];
 
 /** A deployment needs root, and these programs. */
-export const canDeploy = (): boolean =>
-  PROGRAMS.every((name) => folderWith([name], foldersOnPath()) !== null) &&
+export const canDeploy = (...further: readonly string[]): boolean =>
+  [...PROGRAMS, ...further].every((name) => folderWith([name], foldersOnPath()) !== null) &&
   spawnSync('unshare', ['--net', '--mount', 'true']).status === 0;
 
 /** A command on the operator's machine, in the folder `operator`. */

@@ -59,7 +59,7 @@ describe('deployment recipes (left out without root, or without one of their pro
     until(`${pattern} on stderr`, async () => pattern.test(process.stderr()));
 
   before(function () {
-    if (!canDeploy()) this.skip();
+    if (!canDeploy('prometheus')) this.skip();
   });
 
   afterEach(function () {

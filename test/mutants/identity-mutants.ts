@@ -406,6 +406,6 @@ export const IDENTITY_MUTANTS: readonly Mutant[] = [
         },
       }),
     ],
-    test: { file: 'test/server/lifecycle/founding.test.ts', title: 'after a power cut' },
+    seed: 9,
   },
 ];

@@ -30,7 +30,7 @@ export interface PlayFigures {
   readonly views: number;
   /** Comparisons of two states under load. */
   readonly cuts: number;
-  /** What changed among the members; all zero where they are given at the start. */
+  /** What changed among the members. */
   readonly membership: Readonly<Record<string, number>>;
   /** How often each kind of fault struck, and what the network did to frames. */
   readonly faults: Readonly<Record<string, number>>;

@@ -28,7 +28,7 @@ export interface Surroundings {
   readonly service: Service;
   /** What the service's lookups may reach. */
   readonly outside: Outside;
-  /** All members where they are given for ever; else none: they are found. */
+  /** The list of `--members`, or empty. */
   readonly members: readonly MemberAddress[];
   /** Where a process looks for replicas. */
   readonly discoveryOf: (host: Name, scheduler: Scheduler) => Discovery;

@@ -48,7 +48,7 @@ export interface ReplicaHostInit {
   readonly machine: Name;
   /** Of the replica: another machine may have one of the same name. */
   readonly name: Name;
-  /** Where members are not given: it founds the cluster. */
+  /** Without `--members`, this machine founds the cluster. */
   readonly founds: boolean;
   readonly clusterId: string | null;
   /** For the state of this member, or of nobody. */

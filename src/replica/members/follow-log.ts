@@ -67,7 +67,7 @@ function wordsOf(change: MembershipChange): string {
     case 'configure': {
       const { epoch } = change.configuration;
       return `epoch ${epoch}: ${replicasIn(change.configuration)
-        .map(({ id, name }) => id ?? name)
+        .map(({ id }) => id)
         .toSorted(compareNames)
         .join(' ')}`;
     }

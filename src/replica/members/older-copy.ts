@@ -29,7 +29,7 @@ export function witnessOf({ forced: { durable }, membership }: MembersState): Wi
 /** A replica that dials names the members' last records. A replica that answers names those of its peer. */
 export function lastRecordsFor(state: MembersState, answered: Hello | undefined): LastRecord[] {
   const { self, lastRecords, membership } = state;
-  const members = membership.configuration.members.flatMap(({ id }) => id ?? []);
+  const members = membership.configuration.members.map(({ id }) => id);
   if (self.branch !== undefined) return lastRecords.of([null, ...members]);
   if (answered === undefined) return lastRecords.of(members);
   return answered.role === 'replica' ? lastRecords.of([answered.memberId]) : [];

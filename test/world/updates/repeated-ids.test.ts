@@ -24,8 +24,11 @@ async function repeatId(sender: { isStored?: true }) {
   });
   const [till, other] = [world.newClient([]).client, world.newClient([]).client];
   await world.until(till.update('add', ONE));
-  for (let count = 0; count < 20; count++)
+  for (let count = 0; count < 20; count++) {
     await world.until(other.update('add', { ...ONE, key: 'other' }));
+    // A replica that is still saving would skip a snapshot.
+    await world.run(200);
+  }
   await world.until(
     world.becomes('compaction', 60_000, () =>
       world.replicas.every(({ driver }) => Number(driver?.figures.logRecords) <= 10),
