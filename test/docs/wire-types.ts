@@ -23,7 +23,7 @@ const body = ['V1StGXR8_Z5jdHi6', 1, 0, [0, 0], 'set', {}, ''];
 const beforeAll = [0, null];
 const members = [
   ['rm-1', 'rm-1.x7', '127.0.0.1:7200'],
-  ['rm-2', null, ''],
+  ['rm-2', 'rm-2.x7', ''],
 ];
 const configuration = [1, members, ['rm-3.b8'], [0], 1];
 const finals = [[0, 7]];
