@@ -80,7 +80,7 @@ describe('rows of a table', () => {
     expect(read(marked.subarray(2), undefined, 7, { encoding: 'utf-16le' })).to.deep.equal(
       expected,
     );
-    expectInvalid(() => read(Buffer.from('a,b\n', 'utf16le')), 'zero bytes', '--encoding utf-16le');
+    expectInvalid(() => read(marked.subarray(2)), 'zero bytes', '--encoding utf-16le');
   });
 
   it('keeps line breaks in quotes, and counts lines right after them', () => {

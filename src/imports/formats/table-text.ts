@@ -54,8 +54,7 @@ export function* tableText(
   let decoder: ReturnType<typeof decoderOf> | undefined;
   let [held, line] = ['', 1];
   for (const bytes of evenPieces(chunks)) {
-    if (decoder === undefined) expectText(bytes, name);
-    decoder ??= decoderOf(markedEncoding(bytes) ?? encoding);
+    decoder ??= decoderFor(bytes, name, encoding);
     const isLast = bytes.length < PIECE_BYTES;
     try {
       // Without `stream`, Node 20 decodes windows-1252 as Latin-1.
@@ -67,12 +66,6 @@ export function* tableText(
         .split(/(?<=[^\ufffd])\ufffd/, 1);
       throw wrongAt(name, line + lineEndsIn(held + before), notEncodedIn(name, decoder.encoding));
     }
-    if (line === 1 && /^[^\r\n]*\0/.test(held))
-      throw wrongAt(
-        name,
-        1,
-        `has zero bytes, as UTF-16 has: ${passing(name, 'encoding', 'utf-16le', 'utf-16be')}`,
-      );
     // A carriage return at the very end may be half of a line end.
     const end = isLast
       ? held.length
@@ -90,10 +83,23 @@ export function* tableText(
   }
 }
 
-function expectText(start: Buffer, name: TableName): void {
+/** Throws HearsayError INVALID if the file's first bytes are no such text. */
+function decoderFor(
+  start: Buffer,
+  name: TableName,
+  encoding: string,
+): ReturnType<typeof decoderOf> {
   const beginning = start.toString('latin1', 0, 16);
   const kind = Object.entries(OTHER_KINDS).find(([magic]) => beginning.startsWith(magic))?.[1];
   if (kind !== undefined) throw wrongAt(name, 1, `is the beginning of ${kind}`);
+  const decoder = decoderOf(markedEncoding(start) ?? encoding);
+  if (!decoder.encoding.startsWith('utf-16') && /^[^\r\n]*\0/.test(beginning))
+    throw wrongAt(
+      name,
+      1,
+      `has zero bytes, as UTF-16 has: ${passing(name, 'encoding', 'utf-16le', 'utf-16be')}`,
+    );
+  return decoder;
 }
 
 /** Only the last piece is shorter than PIECE_BYTES, and may be empty. */
