@@ -1,7 +1,8 @@
 import { expect } from 'chai';
 import { filesIn, read, tableRows } from './pages.js';
 
-const PAGE = 'docs/reference/library.md';
+const pageOf = (heading: string): string =>
+  `docs/reference/${heading === 'Source' ? 'imports' : 'library'}.md`;
 
 /** The interfaces whose members the tables under each heading list. */
 const INTERFACES = {
@@ -31,7 +32,7 @@ const exportedBy = (entry: string): string[] =>
     .filter((name) => name !== '');
 
 const namesUnder = (heading: string): string[] =>
-  tableRows(PAGE, heading).flatMap(([cell = '']) =>
+  tableRows(pageOf(heading), heading).flatMap(([cell = '']) =>
     Array.from(cell.matchAll(/`(\w+)[^`]*`/g), ([, name = '']) => name),
   );
 
@@ -43,7 +44,7 @@ function membersOf(name: string, source: string): string[] {
 /** These fields concern only the data of earlier releases, and so belong to upgrades.md. */
 const FOR_OLD_DATA = ['edition', 'editionSince', 'opensOldData'];
 
-describe(PAGE, () => {
+describe('docs/reference/library.md', () => {
   it('has every name that the library exports, and no other', () => {
     const entries = ['src/index.ts', 'src/client/exports.ts', 'src/testing.ts'];
     const exported = [...new Set(entries.flatMap(exportedBy))];

@@ -10,7 +10,9 @@ describe('the generated reference', () => {
   }
 
   it('names the loss beside every flag that gives up updates', () => {
-    const rows = read('docs/reference/cli.md').match(/^\| `--(force|replace)`.*/gm);
+    const rows = read('docs/reference/cli.md').match(
+      /^\| `--(force|replace)`(?!.*\| import \|$).*/gm,
+    );
     expect(rows).to.have.length(3);
     for (const row of rows ?? []) expect(row).to.match(/(give up the|loss of) updates/);
   });

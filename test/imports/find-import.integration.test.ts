@@ -205,6 +205,21 @@ describe('finding the files of an import', () => {
     }
   });
 
+  it('checks each member of a gzip file, and refuses an empty one', async () => {
+    const [first, second] = [gzipSync(RATINGS), gzipSync('2,1,3.0,1\n')];
+    const read = async (bytes: Uint8Array): Promise<string> => {
+      write({ 'ratings.csv.gz': bytes });
+      return textOf(await findImportFiles(folder), 'ratings.csv');
+    };
+    expect(await read(Buffer.concat([first, second]))).to.equal(`${RATINGS}2,1,3.0,1\n`);
+    const damaged = (member: Buffer) =>
+      Buffer.from(member).fill(0, member.length - 8, member.length - 4);
+    for (const members of [[damaged(first), second], [first, damaged(second)], []])
+      expect(await refusal(() => read(Buffer.concat(members)))).to.match(
+        /ratings.csv.gz in .* is damaged/,
+      );
+  });
+
   it('knows the same files again by their bytes, and by what was not there', async () => {
     write({ 'ratings.csv': RATINGS });
     const first = await findImportFiles(folder);

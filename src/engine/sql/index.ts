@@ -13,6 +13,6 @@ export { RowOrder } from './row-order.js';
 export { runAsWriter } from './running-calls.js';
 export { quoted, RESERVED_PREFIX } from './schema.js';
 export { schemaFaultsOf } from './schema-faults.js';
-export { readNote, writeNote } from './schema-notes.js';
+export { noteIn, readNote, writeNote } from './schema-notes.js';
 export { catalogOf } from './statement-effects.js';
 export { callsIn, hasWord, nameOf, type Piece, piecesOf, withoutEnding } from './syntax.js';

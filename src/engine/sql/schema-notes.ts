@@ -8,6 +8,10 @@ export function readNote(db: Database, name: string): unknown {
   return JSON.parse(String(db.get(`SELECT json FROM ${name}`)?.['json']));
 }
 
+/** Returns the value of a note from `writeNote`, given the SQL of its view. */
+export const noteIn = (sql: string): unknown =>
+  JSON.parse(sql.slice(sql.indexOf("'") + 1, sql.lastIndexOf("'")).replaceAll("''", "'"));
+
 export const literalOf = (value: unknown): string =>
   `'${JSON.stringify(value).replaceAll("'", "''")}'`;
 

@@ -69,17 +69,22 @@ export function matchHeadings<Filled extends Field>(
   { renamed, ignore = [] }: Wishes = {},
 ): Match<Filled> {
   const names = all.map(({ name }) => name);
+  const alike = new Map<string, string[]>();
+  for (const name of names) alike.set(keyOf(name), [...(alike.get(keyOf(name)) ?? []), name]);
   const ignored = new Set(ignore.map((entry) => positionOf(entry, headings)));
   const claims = headings.map((heading, at) => {
-    const name = ignored.has(at) ? undefined : (renamed?.get(at) ?? closestTo(heading, names));
+    const name = ignored.has(at)
+      ? undefined
+      : (renamed?.get(at) ?? closestTo(heading, alike.get(keyOf(heading)) ?? []));
     return {
       name,
       closeness: renamed?.has(at) ? CLOSENESS.renamed : closenessOf(heading, name ?? ''),
     };
   });
   const fields = claims.map(({ name, closeness }, at) => {
+    if (name === undefined) return undefined;
     const rivals = claims.filter((other, index) => index !== at && other.name === name);
-    if (name === undefined || rivals.some((other) => other.closeness > closeness)) return undefined;
+    if (rivals.some((other) => other.closeness > closeness)) return undefined;
     const tie = rivals.find((other) => other.closeness === closeness);
     if (tie === undefined) return all[names.indexOf(name)];
     const both = [at, claims.indexOf(tie)].map((index) => show(headings[index])).join(' and ');

@@ -3,6 +3,7 @@
 import { LIMITS } from '../../base/limits.js';
 import type { SqlCell } from '../../base/sql-query.js';
 import type { MergedTable } from '../../engine/merged/index.js';
+import { noteIn } from '../../engine/sql/index.js';
 import type { SqlValue } from '../../platform/ports/database.js';
 import type { Destination } from './destination.js';
 
@@ -29,15 +30,12 @@ export class ClusterRows {
     return this.#isEmpty.get(table) === true;
   }
 
-  /** Returns the JSON of a note in the state, or null. */
+  /** Returns the JSON of a note in the state, or null. It takes one statement, because not every replica may have the note. */
   async note(name: string): Promise<unknown> {
-    const found = await this.#destination.select(
-      `SELECT 1 FROM sqlite_schema WHERE name = '${name}'`,
+    const { rows } = await this.#destination.select(
+      `SELECT sql FROM sqlite_schema WHERE name = '${name}'`,
     );
-    if (found.rows.length === 0) return null;
-    return JSON.parse(
-      (await this.#destination.select(`SELECT json FROM ${name}`)).rows[0]?.[0] as string,
-    );
+    return rows.length === 0 ? null : noteIn(rows[0]?.[0] as string);
   }
 
   /**

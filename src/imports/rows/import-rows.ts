@@ -140,7 +140,7 @@ async function check(
     const progress = ((await cluster.note(IMPORTS_NOTE)) ?? {}) as ImportProgress;
     for await (const done of relations.markExisting(replaces))
       await step(READING_SHARE, half, done);
-    if (!request.isAgain) order.resume(progress);
+    order.resume(progress, request.isAgain === true);
     for await (const done of relations.findFaults()) await step(READING_SHARE + half, half, done);
     await onProgress(1);
     return { tables, order, progress };

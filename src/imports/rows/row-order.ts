@@ -13,8 +13,8 @@ import type { Origin, StagedRow, StagedTable } from './stage.js';
 interface RowList {
   readonly id: string;
   readonly count: number;
-  /** Marks the rows that an earlier run has passed, and that are missing now. */
-  resumeAfter(done: number): void;
+  /** Marks the rows that an earlier run has passed, and that are missing now, unless `isAgain`. Marks its unfinished rows too. */
+  resumeAfter(done: number, isAgain: boolean): void;
   groups(): Iterable<Group>;
 }
 
@@ -38,8 +38,8 @@ export class RowOrder {
   }
 
   /** Call this once the existing rows are marked. */
-  resume(progress: ImportProgress): void {
-    for (const list of this.#lists) list.resumeAfter(progress[list.id] ?? 0);
+  resume(progress: ImportProgress, isAgain: boolean): void {
+    for (const list of this.#lists) list.resumeAfter(progress[list.id] ?? 0, isAgain);
   }
 
   /** Yields a row and the length of each cycle that fits into no update. */
@@ -68,8 +68,8 @@ function plainListOf(staged: StagedTable): RowList {
   return {
     id,
     count: staged.count,
-    resumeAfter(done) {
-      staged.markRemoved(1, Math.ceil(done));
+    resumeAfter(done, isAgain) {
+      if (!isAgain) staged.markRemoved(1, Math.ceil(done));
       if (!Number.isInteger(done)) staged.markUnfinished(Math.ceil(done));
     },
     *groups() {
@@ -112,12 +112,12 @@ class RelatedRows implements RowList {
     }
   }
 
-  resumeAfter(done: number): void {
+  resumeAfter(done: number, isAgain: boolean): void {
     let before = 0;
     for (const nodes of componentsOf(this.#graph)) {
       if (before >= done) return;
       for (const [table, position] of nodes.map((node) => this.#placeOf(node))) {
-        table.markRemoved(position, position);
+        if (!isAgain) table.markRemoved(position, position);
         if (before + nodes.length > done) table.markUnfinished(position);
       }
       before += nodes.length;

@@ -59,7 +59,7 @@ export interface Source {
    * detect the separator. Throws HearsayError INVALID, with file and line, if the file is missing or is not CSV.
    */
   rows(file: string, isHeader?: IsHeader, options?: RowOptions): Iterable<SourceRow>;
-  /** The options of the command, which override those of `seed`. @internal */
+  /** The options of the command, which override those of `seed`. */
   readonly options?: RecordOptions;
   /** Reports an omission to the user. @default nothing is reported */
   readonly notice?: (sentence: string) => void;

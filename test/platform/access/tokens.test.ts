@@ -182,7 +182,7 @@ describe('hearsay token', () => {
     [['make'], /token make needs --user USER/],
     [
       ['make', '--user', '1', '--role', 'root'],
-      /--role must be user or admin, not "root"; .* --claims '/,
+      /--role must be user, reader or admin, not "root"; .* --claims '/,
     ],
     [['make', '--user', '1', '--days', '0'], /--days must be a whole number from 1 to 3650/],
     [['revoke'], /needs either a token/],

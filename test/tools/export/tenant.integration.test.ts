@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect } from 'chai';
+import type { BackupClient } from '../../../src/client/api.js';
 import {
   type Client,
   type Cluster,
@@ -14,6 +15,9 @@ import {
   startCluster,
   uploadFile,
 } from '../../../src/index.js';
+import { inSqliteFile } from '../../../src/imports/rows/sqlite-inputs.js';
+import { decodeSnapshot } from '../../../src/server/replica/disk/snapshot.js';
+import { inDatabase } from '../../../src/tools/cli/backups.js';
 import { runCommand } from '../cli/run-command.js';
 import { desk } from './desk-service.js';
 
@@ -114,6 +118,26 @@ describe("a tenant's export", () => {
     const { status, stderr } = await run(south, 'import', at('csv'), '--files', at('cut'));
     expect(stderr).to.include('10 bytes instead of 17');
     expect(status).to.equal(2);
+  });
+
+  it("downloads only the tenant's rows, and gives them their references", async () => {
+    const client = (await connect(north?.frontends ?? [], { user: 'admin' })) as BackupClient;
+    clients.push(client);
+    const tenantsIn = async (value: string): Promise<unknown> => {
+      const { bytes } = await client.snapshotPart('rm-1', null, { column: 'tenant', value });
+      return inDatabase(
+        decodeSnapshot(bytes).database,
+        () => {},
+        (db) => db.all('SELECT DISTINCT tenant FROM tickets'),
+      );
+    };
+    expect(await tenantsIn('globex')).to.deep.equal([{ tenant: 'globex' }]);
+    expect(await tenantsIn(TENANT)).to.deep.equal([{ tenant: TENANT }]);
+    await run(north, 'export', at('c.sqlite'), '--where', 'tenant=globex');
+    const keys = await inSqliteFile(at('c.sqlite'), (db) =>
+      db.all("SELECT [table], on_delete FROM pragma_foreign_key_list('tickets')"),
+    );
+    expect(keys).to.deep.equal([{ table: 'tenants', on_delete: 'CASCADE' }]);
   });
 
   it('writes nothing for a mistyped column or value', async () => {
