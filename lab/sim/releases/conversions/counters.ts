@@ -60,7 +60,8 @@ export class Counters {
     book.begin(id, effect);
     world.note(`${operation} ${id} ${JSON.stringify(given)} begins at ${site.name}`);
     const host = clientAt(world, [site.name], HASTY_MS);
-    const error = await host.client.update(operation, { id, ...given }).then(() => null, asError);
+    const answer = await host.client.update(operation, { id, ...given }).catch(asError);
+    const error = answer instanceof HearsayError ? answer : null;
     host.vanish();
     // A put resets only the columns that its build knows.
     if (operation === 'pay' && site.service.version >= NOTE_VERSION)
@@ -68,7 +69,9 @@ export class Counters {
     else if (operation === 'pay' && error === null && book.hasNote(id))
       this.reached.add('a put that lacks a filled column');
     if (error?.definite !== true) book.end(id, effect, error === null);
-    if (error === null) await this.#look(site.isBranch || operation === 'annotate' ? [] : [id]);
+    // A fresh answer may lack an update that has reported one copy.
+    const isCopied = !site.isBranch && 'copies' in answer && answer.copies > 1;
+    if (error === null) await this.#look(isCopied && operation !== 'annotate' ? [id] : []);
     await world.pause(GAP_MS);
     if (error === null || error.definite) this.#open.push(id);
   }
