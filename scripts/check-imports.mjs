@@ -77,8 +77,8 @@ const MAY_IMPORT = {
     'environment contract limits merged guard spare recorded service calls scopes',
   ),
   engine: engine(''),
-  services: 'base platform/ports imports/cells engine zod postcode',
-  imports: `${FORMATS} platform engine type:client client/admin/sql client/status/member-notes node zod csv-parse fflate yauzl`,
+  services: `base platform/ports imports/cells ${ENGINE_DOORS} zod postcode`,
+  imports: `${FORMATS} platform ${ENGINE_DOORS} type:client client/admin/sql client/status/member-notes node zod csv-parse fflate yauzl`,
 
   'server/metrics': 'platform/ports',
   'server/shared': `${SERVER_DRIVER} type:replica/questions fflate`,

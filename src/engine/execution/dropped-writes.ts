@@ -36,7 +36,7 @@ export function droppedWritesOf(
     if (method === 'remove' || method === 'removeAll') return [];
     const isWhole = dropped.includes(table);
     const cells = Object.entries(values).filter(
-      ([name]) => isWhole || dropped.includes(`${table}.${name}`),
+      ([name, value]) => isWhole || (value !== null && dropped.includes(`${table}.${name}`)),
     );
     cells.push(...unconverted.map(({ column, old }): (typeof cells)[number] => [column, old]));
     if (!isWhole && cells.length === 0) return [];

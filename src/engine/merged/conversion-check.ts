@@ -18,12 +18,15 @@ export function checkConversions(tables: readonly TableDescription[], history: N
       table !== undefined && column !== undefined,
       `${converts}, which \`tables\` lacks: correct the name, or use UPDATE for a table of \`schema\``,
     );
-    const isReferred = table.references.some(({ columns }) => columns.includes(column.name));
+    // A later version may add a reference, or retire the value after ELSE, and cannot edit the statement.
+    const isNew = conversion.version === history.version;
+    const isReferred =
+      isNew && table.references.some(({ columns }) => columns.includes(column.name));
     assert(
       column.kind === 'value' && !column.isFile && !isReferred,
       `${converts}, but a key, counter, file or reference cannot be converted: add a new column or table, and fill it with a backfill`,
     );
-    const mistake = mistakeOf(conversion, column);
+    const mistake = mistakeOf(conversion, isNew ? column : { ...column, choices: null });
     assert(mistake === undefined, `${converts} ${mistake}`);
   }
 }

@@ -17,12 +17,10 @@ export interface ConvertStatement {
   /** What an earlier write means if it omits the column. */
   readonly fromDefault: SqlValue;
   readonly toType: string;
-  /** Computes `value` from the earlier value, which is its parameter. */
+  /** Computes `value` from the earlier value, which is its parameter. `isCleared` says that a null is meant. */
   readonly select: string;
   /** The value after ELSE, or null. */
   readonly fallback: SqlValue;
-  /** The expression turns some values into null on purpose. */
-  readonly clears: boolean;
   readonly digest: string;
 }
 
@@ -66,11 +64,18 @@ export function parseConvert(statement: string): ConvertStatement {
     ...{ table: table.toLowerCase(), column, fromType, toType: typeOfWord(to) },
     fromDefault: valueOfLiteral(fromDefault),
     // A log has 3 where a table has 3.0. The cast gives both the same type.
-    select: `SELECT (${using}) AS value FROM (SELECT CAST(? AS ${fromType}) AS "${column}")`,
+    select: `SELECT (${using}) AS value, ${clearingOf(using, pieces)} AS isCleared FROM (SELECT CAST(? AS ${fromType}) AS "${column}")`,
     fallback: valueOfLiteral(fallback),
-    clears: callsIn(pieces).some((call) => call.name === 'nullif'),
     digest: digestOf(meaningOf(statement)).slice(0, 6),
   };
+}
+
+/** Only a `nullif` around the whole expression clears a value. Any other null may stand for a failure, as that of `date`. */
+function clearingOf(using: string, [name, group, ...rest]: readonly Piece[]): string {
+  const comma = group?.inside.find(({ word }) => word === ',');
+  if (name?.word !== 'nullif' || group === undefined || comma === undefined || rest.length > 0)
+    return '0';
+  return `(${using.slice(group.start + 1, comma.start)}) IS NOT NULL`;
 }
 
 function mistakeIn(using: string, pieces: readonly Piece[], column: string): string | undefined {

@@ -27,8 +27,8 @@ export function keyFaultsOf(
   return key.flatMap(({ name, schema }) => {
     const formats = formatsOf(schema);
     const hasOneSpelling = formats.every(
-      ({ offset, precision }) =>
-        !offset && typeof precision === 'number' && precision === formats[0]?.precision,
+      ({ offset, local, precision }) =>
+        !offset && !local && typeof precision === 'number' && precision === formats[0]?.precision,
     );
     return hasOneSpelling
       ? []

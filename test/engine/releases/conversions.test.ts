@@ -128,6 +128,36 @@ describe('a conversion', () => {
       1,
     ],
   ];
+  const [optional, date] = [text.nullable(), 'FROM TEXT TO TEXT USING'];
+  CASES.push(
+    [
+      'a failure inside nullif',
+      text,
+      optional,
+      `${date} nullif(date(v), '')`,
+      ['31.12.2025'],
+      [null],
+      1,
+    ],
+    [
+      'a failure around nullif',
+      text,
+      optional,
+      `${date} date(nullif(v, ''))`,
+      ['31.12.2025'],
+      [null],
+      1,
+    ],
+    [
+      'a text that reads the clock',
+      text,
+      optional,
+      `${date} date(v)`,
+      ['now', '2025-12-31'],
+      [null, '2025-12-31'],
+      1,
+    ],
+  );
   for (const [what, from, to, clauses, given, values, lost] of CASES)
     it(`converts ${what}`, () => {
       expect(converted(from, to, clauses, given)).to.deep.equal({ values, lost });
@@ -161,6 +191,12 @@ describe('a conversion', () => {
     const of = (name: string) => `ALTER TABLE t CONVERT ${name} FROM INTEGER TO INTEGER ELSE 0`;
     expect(() => tillOf(int, of('id'))).to.throw('a key, counter, file or reference');
     expect(() => tillOf(int, of('w'))).to.throw('converts t.w, which `tables` lacks');
+  });
+
+  it('lets a later version retire the value after ELSE', () => {
+    const renaming = convert("FROM TEXT TO TEXT ELSE 'due'");
+    expect(() => tillOf(z.enum(['paid']), renaming)).to.throw('an ELSE that its schema rejects');
+    expect(tillOf(z.enum(['paid']), renaming, '').version).to.equal(3);
   });
 
   it('prints the statement that a change of type lacks', () => {

@@ -41,7 +41,7 @@ async function replay(service: Service, base: UpdateBody[], later: UpdateBody[],
 describe('an archive that a later version replays', () => {
   it('is refused if a drop deletes values of its backup or its updates', async () => {
     expect(await replay(DROPPING, [put(1, '1')], [])).to.include('--drop t.price');
-    expect(await replay(DROPPING, [], [put(1, '1')])).to.include('restore with version 1 first');
+    expect(await replay(DROPPING, [], [put(1, '1')])).to.include('up to version 1');
   });
 
   it('runs the drop with the flag, or if its cluster has written under that version', async () => {

@@ -61,7 +61,7 @@ describe('a release that could lose values', function () {
         members = await Members.start(FIRST, 2);
         await members.put('rm-1', 'rows', { id: 1, euros: 2.5 });
         expect(await members.release('rm-1', LAST, stop)).to.match(
-          /^refused: .*start version 2 first .* --drop rows.euros$/,
+          /^refused: .*up to version 2, .* --drop rows.euros$/,
         );
         expect(await start('rm-1', BOTH)).to.equal('');
         expect(members.rowsAt('rm-1', 'rows')).to.deep.equal([{ id: 1, euros: 2.5, cents: null }]);
@@ -74,6 +74,16 @@ describe('a release that could lose values', function () {
       await members.put('rm-2', 'rows', { id: 1, euros: 2.5, cents: 250 });
       for (const name of ['rm-2', 'rm-1']) expect(await members.release(name, LAST)).to.equal('');
       expect(members.rowsAt('rm-1', 'rows')).to.deep.equal([{ id: 1, cents: 250 }]);
+    });
+
+    it('is refused at a joiner while no member has run the version before', async () => {
+      members = await Members.start(FIRST, 1);
+      await members.put('rm-1', 'rows', { id: 1, euros: 2.5 });
+      const { world } = members;
+      const joiner = Object.assign(world.addReplica(), { service: LAST });
+      const refusal = await world.until(joiner.start()).then(() => '', String);
+      await world.run(10_000);
+      expect([refusal, ...world.halted.splice(0)].join()).to.include('--drop rows.euros');
     });
 
     it('can follow a version that gives a required column a default, and so stops no earlier build', async () => {

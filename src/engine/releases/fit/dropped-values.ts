@@ -42,4 +42,4 @@ export function pendingDropsIn(db: Database, history: NameHistory, written: numb
 
 export const unwitnessedText = ({ version, name }: PendingDrop, remedy: string): string =>
   `migration ${version} would delete the values of ${name}, and these data may lack a backfill that copies them; the data are unchanged: ` +
-  `${remedy} version ${version - 1} first and run its backfill, or allow the drop with --drop ${name}`;
+  `${remedy} the earlier versions in turn, up to version ${version - 1}, and run their backfills, or allow the drop with --drop ${name}`;
