@@ -177,8 +177,8 @@ export class SessionDriver {
     const wayMs = nowMs - this.link.connection.helloAtMs;
     const wallMs = this.#components.scheduler.wallMs();
     const { clockMs } = hello;
-    const clock = clockMs === undefined ? {} : { clock: { clockMs, wayMs, wallMs } };
-    this.#loop.handle({ kind: 'connected', ...clock, nowMs });
+    const clock = clockMs === undefined ? {} : { clock: { clockMs, wallMs } };
+    this.#loop.handle({ kind: 'connected', wayMs, ...clock, nowMs });
   }
 
   #onMessage(message: FrontendToClient): void {

@@ -10,8 +10,8 @@ const at = (physicalMs: number, logical = 0): Stamp => ({ physicalMs, logical })
 function sessionAt(clockMs: number, init: { readonly pipeline?: boolean } = {}): TestSession {
   const session = new TestSession(init, false);
   session.wallMs = clockMs - 86_400_000;
-  const clock = { clockMs, wayMs: 20, wallMs: session.wallMs };
-  session.step({ kind: 'connected', clock });
+  const clock = { clockMs, wallMs: session.wallMs };
+  session.step({ kind: 'connected', wayMs: 20, clock });
   return session;
 }
 
@@ -33,6 +33,14 @@ describe('the stamps of a session', () => {
     session.nowMs += 1000;
     session.connected();
     expect(sentUpdate(session.update(1)).stamp).to.deep.equal(at(5_001_020));
+  });
+
+  it('are not ahead by the time for which a starting front end has held the update', () => {
+    const session = new TestSession({}, false);
+    session.step({ kind: 'connected', wayMs: 20 });
+    session.update(1);
+    session.nowMs += 3000;
+    expect(sentUpdate(session.restamp(1, at(0), 5_000_000)).stamp).to.deep.equal(at(5_000_020));
   });
 
   it('are given anew when an update comes back, which goes out again as it was otherwise', () => {
@@ -76,8 +84,8 @@ describe('the stamps of a session', () => {
     session.disconnected();
     session.nowMs += 200;
     // The hello took 100 ms each way.
-    const clock = { clockMs: 5_000_100, wayMs: 200, wallMs: session.wallMs };
-    session.step({ kind: 'connected', clock });
+    const clock = { clockMs: 5_000_100, wallMs: session.wallMs };
+    session.step({ kind: 'connected', wayMs: 200, clock });
     expect(sentUpdate(session.update(1)).stamp).to.deep.equal(at(5_000_300));
   });
 

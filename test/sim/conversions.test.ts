@@ -8,8 +8,8 @@ import type { Service } from '../../src/engine/service/define.js';
 describe('the test of conversions', function () {
   this.timeout(120_000);
 
-  // In seed 24, a branch puts a row just after the office has stopped for its release.
-  for (const seed of [1, 2, 3, 4, 5, 6, 24])
+  // In seed 21, a call waits at a starting front end. In seed 24, a branch puts a row just after the office has stopped for its release.
+  for (const seed of [1, 2, 3, 4, 5, 6, 21, 24])
     it(`passes seed ${seed}`, async () => {
       const { violations, plan } = await playConversions({ seed });
       expect(violations, plan).to.deep.equal([]);

@@ -70,12 +70,10 @@ export type SessionEvent = {
   /** A connection to a front end is ready. */
   | {
       readonly kind: 'connected';
-      /** The cluster's clock from the hello, the round trip time of the hello, and the local wall clock. */
-      readonly clock?: {
-        readonly clockMs: number;
-        readonly wayMs: number;
-        readonly wallMs: number;
-      };
+      /** The round trip time of the hello. @default 0 */
+      readonly wayMs?: number;
+      /** The cluster's clock from the hello, and the local wall clock. */
+      readonly clock?: { readonly clockMs: number; readonly wallMs: number };
     }
   | { readonly kind: 'disconnected' }
   /** A front end answered, but cannot serve this session. */

@@ -106,11 +106,15 @@ const OUTDATED: SessionError = {
   definite: false,
 };
 
-function onConnected(turn: Turn, { clock }: Extract<SessionEvent, { kind: 'connected' }>): void {
+function onConnected(
+  turn: Turn,
+  { clock, wayMs = 0 }: Extract<SessionEvent, { kind: 'connected' }>,
+): void {
   const { state } = turn;
+  state.helloWayMs = wayMs;
   if (clock !== undefined) {
     noteWallJump(turn, clock.wallMs);
-    setClock(turn, clock.clockMs, clock.wayMs);
+    setClock(turn, clock.clockMs, wayMs);
   }
   // A failed update lets the next one begin, which must not be sent twice. So this precedes `connected`.
   for (const open of state.open.values())

@@ -93,7 +93,8 @@ export function stampAnew(now: Now, open: OpenRequest, restamp: Restamp): boolea
   const { latest, clockMs } = restamp;
   if (identity === null || compareStamps(identity.stamp, restamp.stamp) !== 0) return false;
   const tookMs = nowMs - (open.sentAtMs ?? nowMs);
-  const wayMs = Math.min(state.clock?.wayMs ?? tookMs, tookMs);
+  // A starting front end holds the update until it has a replica. That wait must not put the stamp ahead.
+  const wayMs = Math.min(state.clock?.wayMs ?? state.helloWayMs, tookMs);
   if (clockMs !== undefined) setClock(now, clockMs, tookMs, wayMs);
   const { n } = identity;
   const earlier = stampsBefore(state, open, n).reduce(laterStamp, laterStamp(state.stamp, latest));

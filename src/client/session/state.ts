@@ -90,6 +90,8 @@ export interface SessionState extends SessionInit, Past {
   given: Stamp;
   /** Null until a front end reports the clock. Until then, stamps follow the local clock. */
   clock: ClusterClock | null;
+  /** The round trip of the latest hello, which waits for no replica. */
+  helloWayMs: number;
   /** How far the local wall clock was ahead of the monotonic clock at its last reading, ms. */
   wallAheadMs: number;
   n: number;
@@ -133,6 +135,7 @@ export function newSession({ session, user, pipeline, hasOthers }: SessionInit):
     stamp: ZERO_STAMP,
     given: ZERO_STAMP,
     clock: null,
+    helloWayMs: 0,
     wallAheadMs: Number.POSITIVE_INFINITY,
     n: 0,
     answeredAbove: new Set(),
@@ -155,8 +158,8 @@ export function newSession({ session, user, pipeline, hasOthers }: SessionInit):
 
 /** Replaces the session with an empty one. Request ids keep counting. */
 export function beginAnew(state: SessionState, session: SessionId): void {
-  const { connected, clock, wallAheadMs, nextRequestId, lastHeardMs, wakeAtMs } = state;
-  const kept = { connected, clock, wallAheadMs, nextRequestId, lastHeardMs, wakeAtMs };
+  const { connected, clock, helloWayMs, wallAheadMs, nextRequestId, lastHeardMs, wakeAtMs } = state;
+  const kept = { connected, clock, helloWayMs, wallAheadMs, nextRequestId, lastHeardMs, wakeAtMs };
   Object.assign(state, newSession({ ...state, session }), kept);
 }
 
