@@ -541,7 +541,7 @@ describe('hearsay import into a running cluster', () => {
     const feed = [];
     for await (const { operation, args } of admin.changes()) feed.push([operation, args['tables']]);
     expect(feed).to.deep.equal([
-      [IMPORT.name, [{ name: 'notes', stored: [] }]],
+      [IMPORT.name, []],
       [IMPORT.name, [{ name: 'notes', rows: [{ id: 1, text: 'a' }] }]],
     ]);
   });

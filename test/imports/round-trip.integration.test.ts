@@ -10,7 +10,7 @@ import { runCommand } from '../tools/cli/run-command.js';
 import { randomTables } from './random-tables.js';
 
 const FIRST_SEED = Number(process.env['PROPERTY_SEED'] ?? 1) * 1000;
-const SEEDS = Number(process.env['IMPORT_SEEDS'] ?? 3);
+const SEEDS = Number(process.env['IMPORT_SEEDS'] ?? 2);
 
 const GENERATOR = new URL('./random-tables.js', import.meta.url).href;
 

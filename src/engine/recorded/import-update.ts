@@ -186,8 +186,8 @@ function correctionOf(
 }
 
 /** Remembers how far the latest imports have got. Only a repeated import reads that, so a replica may lack it. */
-export function noteProgress(db: StateDatabase, { done }: ImportResult): void {
-  if (done === undefined) return;
+export function noteProgress(db: StateDatabase, { done = {} }: ImportResult): void {
+  if (Object.keys(done).length === 0) return;
   const known = new Map(Object.entries((readNote(db, IMPORTS_NOTE) ?? {}) as ImportProgress));
   for (const [id, count] of Object.entries(done)) {
     const most = Math.max(count, known.get(id) ?? 0);

@@ -35,25 +35,24 @@ export function runningCluster(
   service: string,
 ): Destination {
   let notesProgress = true;
-  const update = async (args: ImportArguments, timeoutMs: number): Promise<readonly number[]> =>
-    ((await client.update(IMPORT.name, args, { timeoutMs })).result as ImportResult).added;
+  const update = async (args: ImportArguments, timeoutMs: number): Promise<ImportResult> =>
+    (await client.update(IMPORT.name, args, { timeoutMs })).result as ImportResult;
 
   /** Sends an update without rows. It fails soon if the user may not import, or the cluster cannot. */
-  async function expectWritable({ name }: MergedTable, needsStored: boolean): Promise<void> {
-    try {
-      await update({ tables: [{ name, stored: [] }] }, FIRST_ANSWER_MS);
-    } catch (cause) {
-      if (!(cause instanceof HearsayError && ['INVALID', 'VERSION'].includes(cause.code)))
-        throw cause;
-      await update({ tables: [] }, FIRST_ANSWER_MS);
-      notesProgress = false;
-      if (needsStored)
-        throw new HearsayError(
-          'VERSION',
-          'an export and --replace need this release in the whole cluster: finish the upgrade first',
-          { cause },
-        );
-    }
+  async function expectWritable(needsStored: boolean): Promise<void> {
+    // A process of protocol 12 rejects or drops `done`.
+    const { done } = await update({ tables: [], done: {} }, FIRST_ANSWER_MS).catch(
+      (error: unknown) => {
+        if (!(error instanceof HearsayError && error.code === 'INVALID')) throw error;
+        return update({ tables: [] }, FIRST_ANSWER_MS);
+      },
+    );
+    notesProgress = done !== undefined;
+    if (needsStored && !notesProgress)
+      throw new HearsayError(
+        'VERSION',
+        'an export and --replace need this release in the whole cluster: finish the upgrade first',
+      );
   }
 
   return {
@@ -82,7 +81,7 @@ export function runningCluster(
           `the cluster has ${itsKey === undefined ? `no table ${name}` : `other columns in ${name}`}: ${SAME_BUILD}`,
         );
       }
-      if (!isDryRun) await expectWritable(tables[0] as MergedTable, needsStored);
+      if (!isDryRun) await expectWritable(needsStored);
       await listing;
     },
 
@@ -95,11 +94,8 @@ export function runningCluster(
       return rooms.reduce((least, room) => (room.bytes < least.bytes ? room : least), UNLIMITED);
     },
 
-    send: ({ tables, done = {} }) =>
-      update(
-        notesProgress && Object.keys(done).length > 0 ? { tables, done } : { tables },
-        LIMITS.timeoutMs,
-      ),
+    send: async (args) =>
+      (await update(notesProgress ? args : { tables: args.tables }, LIMITS.timeoutMs)).added,
   };
 }
 
