@@ -196,7 +196,13 @@ describe('a declared datetime', () => {
   it('is a key only with one spelling', () => {
     const withKey = (at: z.ZodType<string>) => () =>
       defineService({ name: 'keys', tables: { slots: { key: { at } } }, queries: {}, updates: {} });
-    for (const at of [z.iso.datetime(), ZONED, z.iso.datetime({ precision: 0, offset: true })])
+    const local = z.iso.datetime({ precision: 0, local: true });
+    for (const at of [
+      z.iso.datetime(),
+      ZONED,
+      local,
+      z.iso.datetime({ precision: 0, offset: true }),
+    ])
       expect(withKey(at)).to.throw('slots.at allows several spellings');
     for (const at of [
       UTC,

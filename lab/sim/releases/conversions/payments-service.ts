@@ -68,7 +68,7 @@ export function paymentsService(version: number): Service {
           db.put('payments', {
             id,
             ...(cents !== undefined && { [column]: stored(cents) }),
-          } as never),
+          }),
       },
       correct: {
         ordering: 'causal',

@@ -8,7 +8,7 @@ import { AddressBook, withoutScheme } from '../../../platform/runtime/address-bo
 import type { Asker } from '../../shared/ask.js';
 import type { LifecycleComponents, LifecycleInit } from './components.js';
 import type { SharedListener } from './shared-listener.js';
-import { listedClusterId } from './stored-founders.js';
+import { listedClusterId } from './listed-cluster-id.js';
 
 /** Time between two log lines about a long copy of the state. */
 const PROGRESS_MS = 3000;

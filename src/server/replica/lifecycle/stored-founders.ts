@@ -4,7 +4,6 @@
  */
 
 import { isError } from '../../../base/any-realm.js';
-import { digestOf } from '../../../base/digest.js';
 import { FatalError } from '../../../base/errors.js';
 import { type MemberId, memberIdOf, type Name, nameOf } from '../../../base/ids.js';
 import { ForcedLog, NO_FORCED } from '../../../log/forced-log.js';
@@ -14,26 +13,12 @@ import { pause } from '../../../platform/runtime/retry.js';
 import type { SnapshotState } from '../../../replica/state.js';
 import type { Recovered } from '../../../replica/step.js';
 import type { MemberAddress } from '../../../wire/messages.js';
-import { pack } from '../../../wire/msgpack.js';
 import { anonymous, helloAt, PeerRefusal } from '../../shared/ask.js';
 import { readMetadata, writeMetadata } from '../metadata.js';
 import { hasNoCluster } from './cluster-probe.js';
 import type { LifecycleContext } from './context.js';
 
 const PAUSE_MS = 200;
-
-/** Returns the cluster id of such data: a digest of the service and the names. Throws FatalError without `--members`. */
-export function listedClusterId(
-  service: string,
-  listed: readonly MemberAddress[],
-  where: string,
-): string {
-  if (listed.length === 0)
-    throw new FatalError(
-      `${where} was made with --members: start it with its original --members, or choose another --data`,
-    );
-  return digestOf(pack([service, listed.map(({ name }) => name).sort()])).slice(0, 16);
-}
 
 /** Stands for a founder whose identity is lost. Its successor replaces it like any dead member. */
 const lostFounder = (name: Name): MemberId => memberIdOf(name, 'lost');
