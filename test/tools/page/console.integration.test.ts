@@ -58,7 +58,7 @@ describe('the console', () => {
   let up: HearsayProcess;
   let page: Page;
 
-  async function visit(role: 'admin' | 'user'): Promise<void> {
+  async function visit(role: 'user' | 'reader' | 'admin'): Promise<void> {
     const token = await createToken({ keyFile, user: role, role });
     await page.goto(`${up.urls('fe')[0]?.replace('ws:', 'http:')}/#token=${token}`);
     await until(
@@ -276,6 +276,14 @@ describe('the console', () => {
     await sees('[data-replica=rm-2] .status', 'ACTIVE');
     await press('Tables');
     await sees('.tables nav button', /^guests1$/);
+  });
+
+  it('shows a reader the tables, but no errors', async () => {
+    await visit('reader');
+    await sees('.tables nav button', /^guests1$/);
+    await press('Errors');
+    await sees('.errors [role=alert]', 'role admin');
+    await press('Tables');
   });
 
   it("shows an ordinary user neither rows, errors nor an operator's buttons", async () => {
