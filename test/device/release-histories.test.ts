@@ -25,6 +25,10 @@ const [TABLE_NAMES, COLUMN_NAMES] = [
   ['red', 'blue', 'green'],
   ['a', 'b', 'c'],
 ];
+const ALL_NAMES = TABLE_NAMES.flatMap((table) => [
+  table,
+  ...COLUMN_NAMES.map((column) => `${table}.${column}`),
+]);
 
 /** `id` stays through renames, and is never used again. */
 interface Named {
@@ -330,6 +334,8 @@ class History {
 
   async #upgrade(version: number): Promise<void> {
     this.#at.cluster = version;
+    // The cluster skips versions, and no migration here needs a backfill.
+    for (const host of this.#rows.scene.world.replicas) host.allowedDrops = ALL_NAMES;
     await this.#rows.release(this.#services[version] as Service);
   }
 

@@ -135,7 +135,7 @@ describe('a schema that generates values', () => {
       .int()
       .default(() => Date.now())
       .describe('a time');
-    const service = serviceOf(z.object({ id: ID.optional(), atMs, count: z.int().default(1) }));
+    const service = serviceOf(z.object({ id: ID, atMs, count: z.int().default(1) }));
     expect(service.operations[0]?.arguments.map((each) => each.default)).to.deep.equal([
       undefined,
       undefined,
@@ -230,13 +230,13 @@ describe('messages about arguments', () => {
     expect(() => bodyOf(even, { value: 1 })).to.throw('value must satisfy its schema, not 1');
   });
 
-  it('warn of an optional argument that gets a default', () => {
+  it('name each optional argument that gets a default', () => {
     const DONE = z.boolean().default(false);
     const changes = z.object({ done: DONE }).partial();
-    const { warnings } = serviceOf(
-      z.object({ done: DONE.optional(), changes, plain: DONE, right: DONE.unwrap().optional() }),
-    );
-    expect(warnings.map((text) => text.split(' ')[2])).to.deep.equal(['done', 'changes.done']);
+    const right = DONE.unwrap().optional();
+    expect(() =>
+      serviceOf(z.object({ done: DONE.optional(), changes, plain: DONE, right })),
+    ).to.throw(/^the argument done of .*\nthe argument changes.done of .*$/);
   });
 });
 

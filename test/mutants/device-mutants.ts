@@ -223,7 +223,7 @@ export const DEVICE_MUTANTS: readonly Mutant[] = [
               return { ...real, reads: real.reads.map((read) => ({ ...read, sameRowsAs: [] })) };
             },
         },
-        'src/device/scope-guard.ts',
+        'src/engine/for-devices.ts',
       ),
     ],
     test: inFile('local-queries', 'report each statement'),

@@ -94,6 +94,8 @@ interface Process {
 }
 
 export class ReplicaHost extends Host {
+  /** The `--drop` of the next start. */
+  allowedDrops: readonly string[] = [];
   readonly address: string;
   /** The replica's; the machine has a name of its own, mostly the same. */
   readonly replica: Name;
@@ -280,6 +282,7 @@ export class ReplicaHost extends Host {
         listen: this.address,
         advertise: null,
         branch: this.isBranch,
+        drop: this.allowedDrops,
         ...this.surroundings.zoneFlagOf(name),
         pid: 1,
         slicesAllQueries: (this.#init.readers ?? 'declared') !== 'declared',

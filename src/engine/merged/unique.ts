@@ -17,11 +17,10 @@ export interface UniqueList {
   readonly datetimes?: readonly string[];
 }
 
-export const uniqueListOf = (table: MergedTable, columns: readonly string[]): UniqueList => ({
-  table: table.name,
-  columns,
-  datetimes: datetimesOf(table.description),
-});
+export function uniqueListOf(table: MergedTable, columns: readonly string[]): UniqueList {
+  const datetimes = datetimesOf(table.description);
+  return { table: table.name, columns, ...(datetimes.length > 0 && { datetimes }) };
+}
 
 /**
  * Returns the first list whose values a write has repeated. All writes must have run. An older duplicate stays editable in

@@ -349,7 +349,7 @@ describe('the HTTP service of a front end', () => {
       [`${get}?user=${'x'.repeat(LIMITS.stringLength + 1)}`, {}, /^413 TOO_LARGE: user is/],
       [get, { body: 'key=k' }, /^400 INVALID: the arguments must be an object in JSON/],
       [get, { body: '[1]' }, /^400 INVALID: arguments must be a map/],
-      [get, { body: '{"key":"k"' }, /^400 INVALID: the JSON of the arguments lacks/],
+      [get, { body: '{"key":"k"' }, /^400 INVALID: the JSON of the arguments ends before/],
       [get, { body: '{"key":12345678901234567890}' }, /^400 INVALID: .*holds/],
       [get, { body: Uint8Array.of(0x22, 0xff, 0x22) }, /^400 INVALID: .*JSON in UTF-8/],
       [get, { body: ' '.repeat(LIMITS.httpBodyBytes + 1) }, /^413 TOO_LARGE: the body/],

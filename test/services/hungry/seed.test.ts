@@ -43,7 +43,7 @@ describe('import of a menu', () => {
     ['menu.csv', 2, ['pie', 'A', 'B', '', '1', '-1'], 'stock must be a whole number from 0 to'],
     ['menu.csv', 2, ['pie', 'A', 'B', '', '1'], 'stock must be a whole number from 0 to'],
     ['motd.csv', 0, ['message'], 'the header must be text, not "message"'],
-    ['motd.csv', 0, ['Hello', 'text'], 'the header must be text, not "Hello,text"'],
+    ['motd.csv', 0, ['Hello', 'all'], 'the header must be text, not "Hello,all"'],
     ['motd.csv', 1, ['x'.repeat(281)], 'text must be 1 to 280 printable characters'],
     ['motd.csv', 2, ['Another'], 'there is one message of the day, not two'],
   ];
