@@ -290,7 +290,7 @@ export const REPLICA_FLAGS = {
   ),
   drop: flag(
     '--drop NAMES',
-    'let migrations drop these tables or columns, such as payments.euros, although the data have skipped the version before',
+    'let migrations drop these tables or columns, such as drafts,payments.euros, although the data have skipped the version before',
     listOf({ parse: (name) => name.toLowerCase() }),
   ),
   keepHistoryMs: flag(

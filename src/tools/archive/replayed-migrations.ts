@@ -16,6 +16,7 @@ export class ReplayedMigrations {
   readonly #service: Service;
   readonly #database: StateDatabase;
   readonly #drops: readonly PendingDrop[];
+  readonly #allowed: readonly string[];
   /** The latest version that has recorded a replayed update, or 0. */
   #reached = 0;
 
@@ -23,9 +24,11 @@ export class ReplayedMigrations {
   constructor(service: Service, database: StateDatabase, allowed: readonly string[] = []) {
     this.#service = service;
     this.#database = database;
-    this.#drops = service.declaredTables
-      .pendingDropsIn(database, notedIn(database) || service.oldestVersion)
-      .filter(({ name }) => !allowed.includes(name));
+    this.#drops = service.declaredTables.pendingDropsIn(
+      database,
+      notedIn(database) || service.oldestVersion,
+    );
+    this.#allowed = allowed;
   }
 
   note(body: UpdateBody): void {
@@ -36,11 +39,11 @@ export class ReplayedMigrations {
   /** Throws HearsayError INVALID. */
   expectNoLoss(): void {
     const reached = this.#reached;
-    const drop = this.#drops.find(
+    const drops = this.#drops.filter(
       ({ version, losesValues }) => version > reached && losesValues(reached),
     );
-    if (drop !== undefined)
-      throw new HearsayError('INVALID', unwitnessedText(drop, 'restore with'));
+    if (drops.some(({ name }) => !this.#allowed.includes(name)))
+      throw new HearsayError('INVALID', unwitnessedText(drops, 'restore with'));
     // A cluster that has run the version has listed such values itself.
     if (reached >= this.#service.version) return;
     const [harm] = harmsOfConversions(this.#database, this.#service.version);

@@ -44,6 +44,12 @@ describe('an archive that a later version replays', () => {
     expect(await replay(DROPPING, [], [put(1, '1')])).to.include('up to version 1');
   });
 
+  it('names all drops in one flag, also those that are already allowed', async () => {
+    const dropping = build({ u: { key } }, 'ALTER TABLE t DROP COLUMN price; DROP TABLE t');
+    for (const allowed of [[], ['t']])
+      expect(await replay(dropping, [put(1, '1')], [], allowed)).to.match(/--drop t\.price,t$/);
+  });
+
   it('runs the drop with the flag, or if its cluster has written under that version', async () => {
     const afterDrop = bodyOf(DROPPING, 2, ['put', 't', { id: 1 }]);
     expect(await replay(DROPPING, [put(1, '1')], [], ['t.price'])).to.deep.equal([{ id: 1 }]);

@@ -40,6 +40,12 @@ export function pendingDropsIn(db: Database, history: NameHistory, written: numb
   });
 }
 
-export const unwitnessedText = ({ version, name }: PendingDrop, remedy: string): string =>
-  `migration ${version} would delete the values of ${name}, and these data may lack a backfill that copies them; the data are unchanged: ` +
-  `${remedy} the earlier versions in turn, up to version ${version - 1}, and run their backfills, or allow the drop with --drop ${name}`;
+/** Names all drops, so that one flag allows them. `drops` is in the order of the versions, and not empty. */
+export function unwitnessedText(drops: readonly PendingDrop[], remedy: string): string {
+  const names = drops.map(({ name }) => name);
+  const version = drops.at(-1)?.version ?? 0;
+  return (
+    `the migrations up to ${version} would delete the values of ${names.join(', ')}, and these data may lack a backfill that copies them; the data are unchanged: ` +
+    `${remedy} the earlier versions in turn, up to version ${version - 1}, and run their backfills, or allow that with --drop ${names.join()}`
+  );
+}
