@@ -182,10 +182,20 @@ describe('hearsay upgrade', function () {
       }
       const { status, stdout, stderr } = await installation.start(...words).ended;
       expect(status, stderr).to.equal(0);
-      serve('rm-1', nextAfter(stdout + stderr), '--init');
+      const next = nextAfter(stdout + stderr);
+      for (const name of MEMBERS) serve(name, next, ...(name === 'rm-1' ? ['--init'] : []));
       expect(await rowsAt('rm-1')).to.deep.equal(corrected(WAS.archived));
     });
   }
+
+  it('is part of the export of an archive', async () => {
+    const to = join(folder, 'tables');
+    const source = ['--backup', join(folder, 'archive'), '--service', old, '--ran-in', 'memory'];
+    await outputOf(installation.start('export', to, '--format', 'csv', ...source));
+    expect(WAS.archived.sales).to.have.length.above(0);
+    const sales = readFileSync(join(to, 'sales.csv'), 'utf8');
+    for (const { id } of WAS.archived.sales) expect(sales).to.contain(id);
+  });
 
   it('ends an archive', async () => {
     const words = ['archive', join(folder, 'archive'), '--frontend', `ws://${doorOf('rm-1')}`];

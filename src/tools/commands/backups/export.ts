@@ -111,7 +111,7 @@ export const exportCommand = command({
     }
     const exportFrom = (
       load: (transfer: DiskTransfer) => Promise<Exported>,
-      references: readonly SqlReference[],
+      referencesOf: () => Promise<readonly SqlReference[]>,
       copyFiles?: (rows: ExportedRows, transfer: Transfer) => Promise<string[]>,
     ): Promise<string> =>
       transferring(stream === null ? to : null, surroundings, async (transfer) => {
@@ -139,7 +139,7 @@ export const exportCommand = command({
           header,
           mark,
           database: liveImage(
-            await markedImage(database, mark, references, transfer),
+            await markedImage(database, mark, await referencesOf(), transfer),
             INNER_TABLES,
           ),
         };
@@ -150,36 +150,34 @@ export const exportCommand = command({
       });
     if (backup !== undefined) {
       const wanted = { ...options, service: cluster.service };
-      const declared =
-        cluster.service === undefined
-          ? []
-          : (await loadService(cluster.service)).recording.references;
       const words = await exportFrom(
         (transfer) => loadRestorePoint(backup, wanted, surroundings, transfer),
-        declared.map(describeReference),
+        // The replay must load the service first, because it may need the rules of an old edition.
+        async () =>
+          cluster.service === undefined
+            ? []
+            : (await loadService(cluster.service)).recording.references.map(describeReference),
       );
       reporting.stdout.write(`${words}\n`);
       return 0;
     }
     const { scheduler } = surroundings;
     const service = files === undefined ? undefined : await loadService(cluster.service ?? '');
-    return printAnswer(
-      { cluster, options: BACKUP_OPTIONS, json: false },
-      reporting,
-      async (client) =>
-        exportFrom(
-          (transfer) =>
-            takeBackup(client, scheduler, transfer, { ...options, rows: where ?? ALL_ROWS }),
-          // The list of tables is the same at every replica, so it needs no quorum.
+    return printAnswer({ cluster, options: BACKUP_OPTIONS, json: false }, reporting, (client) =>
+      exportFrom(
+        (transfer) =>
+          takeBackup(client, scheduler, transfer, { ...options, rows: where ?? ALL_ROWS }),
+        // The list of tables is the same at every replica, so it needs no quorum.
+        async () =>
           ((await client.query(SQL.name, {}, { consistency: 'causal' })).value as SqlAnswer)
             .references ?? [],
-          async (rows, transfer) => {
-            if (files === undefined || service === undefined) return [];
-            const ask = patiently((piece) => client.askFile(piece), scheduler);
-            const ids = await fileIdsOf(rows, service);
-            return downloadFiles(ask, ids, files, transfer.progressOf('downloading files'));
-          },
-        ),
+        async (rows, transfer) => {
+          if (files === undefined || service === undefined) return [];
+          const ask = patiently((piece) => client.askFile(piece), scheduler);
+          const ids = await fileIdsOf(rows, service);
+          return downloadFiles(ask, ids, files, transfer.progressOf('downloading files'));
+        },
+      ),
     );
   },
 });
