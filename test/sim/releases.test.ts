@@ -55,6 +55,11 @@ describe('the test of releases', () => {
     expect((await playReleases({ seed: 195, forced: true })).violations).to.deep.equal([]);
   });
 
+  it("keeps a second body's value in a column that the winning build lacks", async () => {
+    for (const seed of [25, 60, 68, 91])
+      expect((await playReleases({ seed })).violations).to.deep.equal([]);
+  });
+
   it('plays a seed alike each time', async () => {
     const play = () => playReleases({ seed: 1, forced: true, trace: true });
     expect(await play()).to.deep.equal(await play());

@@ -96,6 +96,9 @@ export class Verdict {
       // The row of a second body stays, if the winning body does not write that key (rule N3).
       if (effect.points)
         values.points = Math.max(...possible.map((each) => addedValuesOf(each).points));
+      // So does its value of a column that the winning body's build lacks (rule N24).
+      if (effect.tax && !build.has('filled-column'))
+        values.tax = Math.max(...possible.map((each) => addedValuesOf(each).tax));
       return effect.item === itemSchemaOf(build).parse(item) && agree(values, effect);
     });
   }
