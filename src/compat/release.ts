@@ -7,7 +7,7 @@ export const HEARSAY_VERSION = '0.8.0';
 export const LEAST_CLUSTER_VERSION = 8;
 
 /** The oldest cluster version in stored data, and the newest that this program can run. */
-export const CLUSTER_VERSIONS = [1, 8] as const;
+export const CLUSTER_VERSIONS = [1, 9] as const;
 
 export const canRun = ([oldest, newest]: readonly [number, number], version: number): boolean =>
   oldest <= version && version <= newest;
