@@ -24,6 +24,13 @@ const service = defineService({
       columns: { room: z.string(), at: ZONED, until: ZONED.optional(), note: z.string() },
       indexes: [['room', 'at']],
     },
+    trips: {
+      key: { id: z.int() },
+      columns: {
+        leg: z.object({ start: z.object({ at: ZONED.nullable() }), note: z.string() }),
+      },
+    },
+    alarms: { key: { id: z.int() }, columns: { times: z.array(ZONED) } },
     readings: { key: { sensor: z.int(), at: UTC } },
     texts: { key: { id: z.int() }, columns: { at: z.string() }, indexes: [['at']] },
   },
@@ -97,7 +104,15 @@ const IDS: readonly (readonly [sql: string, ids: string, ...params: string[]])[]
   ['SELECT row_number() OVER (ORDER BY at) AS id FROM visits ORDER BY visits.id', '1,2,3,4,5'],
   ['SELECT id FROM visits JOIN readings USING (at)', '3'],
   ['SELECT sensor AS id FROM readings WHERE at = ?', '7', THIRD],
+  ["SELECT id FROM trips ORDER BY leg ->> '$.start.at'", '1,2,3,4,5'],
+  ["SELECT id FROM trips WHERE leg -> 'start' ->> 'at' >= ? ORDER BY id", '3,4,5', THIRD],
+  ['SELECT id FROM trips WHERE ? = json_extract(leg, ?)', '3', THIRD, '$.start.at'],
+  ["SELECT id FROM (SELECT id, leg ->> '$.start.at' AS t FROM trips) ORDER BY t", '1,2,3,4,5'],
+  ['SELECT id FROM alarms ORDER BY times ->> 0', '1,2,3,4,5'],
+  ['SELECT a.id FROM alarms a, json_each(times) t WHERE t.value > ? ORDER BY 1', '4,5', THIRD],
+  ['SELECT id FROM alarms ORDER BY (SELECT min(value) FROM json_each(times))', '1,2,3,4,5'],
   // These are no declared datetimes.
+  ["SELECT id FROM trips ORDER BY leg ->> 'note'", '5,4,3,2,1'],
   ['SELECT id FROM visits ORDER BY note', '5,4,3,2,1'],
   ['SELECT t.id FROM texts t JOIN visits v USING (id) ORDER BY t.at', '5,4,3,2,1'],
   ['SELECT id FROM visits ORDER BY at COLLATE BINARY', '5,4,3,2,1'],
@@ -112,6 +127,8 @@ describe('a declared datetime', () => {
       const [id, room] = [index + 1, 'aabbc'.charAt(index)];
       db.run('INSERT INTO visits VALUES (?, ?, ?, NULL, ?)', [id, room, at, at]);
       db.run('INSERT INTO texts VALUES (?, ?)', [id, at]);
+      db.run('INSERT INTO trips VALUES (?, ?)', [id, JSON.stringify({ start: { at }, note: at })]);
+      db.run('INSERT INTO alarms VALUES (?, ?)', [id, JSON.stringify([at])]);
     }
     db.run("INSERT INTO readings VALUES (7, '2026-02-03T11:00:00.500Z')");
   });

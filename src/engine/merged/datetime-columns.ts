@@ -15,7 +15,8 @@ export const datetimeTablesOf = (
     name: description.name,
     columns: description.columns.map(({ name }) => name),
     datetimes: datetimesOf(description).filter((name) => !exact.includes(name)),
-  })).filter(({ datetimes }) => datetimes.length > 0);
+    parts: description.columns.flatMap(({ datetimeParts }) => datetimeParts),
+  })).filter(({ datetimes, parts }) => datetimes.length + parts.length > 0);
 
 /** Returns what follows a column in SQL, so that it is compared rightly. */
 export const collationOf = (name: string, datetimes: readonly string[]): string =>

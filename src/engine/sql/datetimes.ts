@@ -6,6 +6,7 @@
 
 import { assert, InvariantError } from '../../base/assert.js';
 import type { Database, SqlValue } from '../../platform/ports/database.js';
+import { datetimePartsIn } from './datetime-parts.js';
 import { explain, functionOf, type Instruction } from './program.js';
 import { BEFORE_SET } from './row-order.js';
 import { quoted } from './schema.js';
@@ -28,6 +29,8 @@ export interface DatetimeTable {
   readonly name: string;
   readonly columns: readonly string[];
   readonly datetimes: readonly string[];
+  /** The datetimes inside its columns of objects and lists. */
+  readonly parts: readonly string[];
 }
 
 /** Returns `sql` itself if it compares no datetime, or if SQLite rejects it. The names of its result columns stay. */
@@ -111,6 +114,9 @@ class Rewrite {
         this.#forShadows.push([piece.start, last.start, '']);
       }
     }
+    const parts = this.#tables.flatMap((table) => table.parts);
+    for (const piece of datetimePartsIn(this.#groups, parts))
+      if (this.#compilesWith([piece.end, piece.end, `${BY_INSTANT} `])) this.#marked.add(piece);
     // The result of a subquery may become a datetime only through a later mark.
     for (let size = -1; size !== this.#marked.size; ) {
       size = this.#marked.size;
