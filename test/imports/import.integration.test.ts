@@ -12,6 +12,7 @@ import { importRows } from '../../src/imports/rows/import-rows.js';
 import { IMPORT } from '../../src/base/import-update.js';
 import { LIMITS } from '../../src/base/limits.js';
 import { runSql } from '../../src/client/admin/sql.js';
+import { connectForCommand } from '../../src/client/connect.js';
 import { openSqlDatabase } from '../../src/engine/sqlite/sql-database.js';
 import {
   type Client,
@@ -23,6 +24,7 @@ import {
 import { createToken } from '../../src/platform/access/create-token.js';
 import { drawSecret } from '../../src/platform/access/shared-keys.js';
 import { type ClientRequest, RequestCheck } from '../../src/server/frontend/admission.js';
+import { ALL_ROWS } from '../../src/server/shared/selected-rows.js';
 import { runCommand } from '../tools/cli/run-command.js';
 import { firm } from './firm-service.js';
 
@@ -502,6 +504,21 @@ describe('hearsay import into a running cluster', () => {
     for (const words of writing)
       expect((await as(token, ...words)).stderr, words[0]).to.contain('UNAUTHORIZED');
     expect(await rowsOf('SELECT text FROM notes')).to.deep.equal([['secret']]);
+  });
+
+  it("downloads no removed row's key for an export", async () => {
+    await start();
+    const id = 1_234_567_890;
+    await imported(write('notes.csv', `id,text\n${id},a\n`));
+    await edit('remove', { table: 'notes', id });
+    const client = await connectForCommand(cluster.frontends, { user: 'admin' });
+    const hasKey = async (rows?: typeof ALL_ROWS) =>
+      Buffer.from((await client.snapshotPart('rm-1', null, rows)).bytes).includes(`[${id}]`);
+    try {
+      expect([await hasKey(), await hasKey(ALL_ROWS)]).to.deep.equal([true, false]);
+    } finally {
+      await client.close();
+    }
   });
 
   it('is for administrators only, and is listed nowhere', async () => {

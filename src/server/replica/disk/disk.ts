@@ -2,6 +2,7 @@
 
 import { HearsayError } from '../../../base/errors.js';
 import type { Name } from '../../../base/ids.js';
+import { RECENT_WRITES } from '../../../engine/merged/index.js';
 import {
   awaitsRoom,
   fullnessBetween,
@@ -319,14 +320,14 @@ function takeForOthers(
   return { bytes, isOutdated, items: writer.appended, close: () => view.close() };
 }
 
-/** The tables as they are now, for an export. Of the rest it has only what makes its cursor, so a reader gets no results of updates. */
+/** The tables as they are now, for an export. Of the rest it has only what makes its cursor, so a reader gets no results or removed values. */
 function takeRows(
   { state, service, scheduler, openScratch }: ReplicaContext,
   { writer, donor }: ReplicaDisk,
   selection: Selection,
 ): Donation {
   const { valueTimestamp, membership } = snapshotForBackup(state);
-  const view = service.view();
+  const view = service.view([RECENT_WRITES]);
   const selected =
     selection.column === '' || openScratch === undefined
       ? null
