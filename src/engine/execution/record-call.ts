@@ -45,27 +45,20 @@ export function recordCall(
     calledAtMs: callTimeOf(call),
     widerTables,
   };
-  const recorded = during(context, () => recording.record(operation, withoutMark(args), context));
-  // Keeping unknown columns doubles the text of a put, which must not refuse an update that fits otherwise.
-  const isTooLong =
-    widerTables.length > 0 && lengthOf(args, recorded.writes) > LIMITS.recordedBytes;
-  return isTooLong ? recordCall(recording, call, args) : recorded;
+  return during(context, () => recording.record(operation, withoutMark(args), context));
 }
 
 /** Writes of this length fit beside the longest text that arguments can have. */
 const SURELY_FITTING = LIMITS.recordedBytes / UTF8_BYTES_MAX - LIMITS.argumentBytes;
 
-/** Returns the bytes of a body, or 0 if it surely fits. */
-const lengthOf = (args: Arguments, writes: string): number =>
-  writes.length <= SURELY_FITTING ? 0 : packWellFormed([args, writes]).length;
-
 /** Throws HearsayError TOO_LARGE if the body might fit into no message. */
 export function expectFitting(operation: string, args: Arguments, writes: string): void {
-  const length = lengthOf(args, writes);
+  if (writes.length <= SURELY_FITTING) return;
+  const { length } = packWellFormed([args, writes]);
   if (length <= LIMITS.recordedBytes) return;
   throw new HearsayError(
     'TOO_LARGE',
     `the arguments and writes of ${operation} take ${describeBytes(length)}, and ${describeBytes(LIMITS.recordedBytes)} are ` +
-      'allowed; write fewer rows in one update, or delete with db.removeAll',
+      'allowed (a put may count twice during a release or a cut); write fewer rows in one update, or delete with db.removeAll',
   );
 }

@@ -29,8 +29,13 @@ const SCHEMAS = {
   code: z.object({ digest: z.string(), changedAtMs: z.number().nullable() }),
   /** The JSON Schema of each object column at the latest start, by `table.column` of that version (rule N18). */
   'object-columns': z.object({ version: z.number(), shapes: z.record(z.string(), z.string()) }),
-  /** The tables at the latest start, those that only other builds declare, and a mark for each declaration that has run (rule N18). */
-  tables: z.object({ declarations: DECLARATIONS, hidden: TABLE_FORMS, ran: listOf(z.string()) }),
+  /** The tables and version at the latest accepted start, the tables that only other builds declare, and a mark for each declaration that has run (rule N18). */
+  tables: z.object({
+    declarations: DECLARATIONS,
+    hidden: TABLE_FORMS,
+    ran: listOf(z.string()),
+    version: z.number().optional(),
+  }),
   /** The names that a start has dropped, and how far the earlier build had got in both logs (rule N4). */
   drops: listOf(z.object({ names: listOf(z.string()), causal: listOf(count), forced: z.number() })),
   /** The scope of each table with files at the latest start. */

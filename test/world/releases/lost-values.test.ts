@@ -3,6 +3,7 @@
 import { expect } from 'chai';
 import { z } from 'zod';
 import type { TableDefinitions } from '../../../src/engine/contract/table-definition.js';
+import { between, cut, mend } from '../crowd.js';
 import { build, Members } from './two-members.js';
 
 const key = { id: z.int() };
@@ -39,6 +40,24 @@ describe('a release that could lose values', function () {
         expect(members.rowsAt('rm-1', 'rows')).to.deep.equal([{ id: 1, price: 12.5 }]);
       });
 
+    it('is refused for a value outside its enum, also if its version is skipped', async () => {
+      members = await Members.start(TEXT, 1);
+      await members.put('rm-1', 'rows', { id: 1, price: 'Low' });
+      const levels = rowsWith({ price: z.enum(['low', 'high']) });
+      const using = (expression: string) =>
+        build(
+          3,
+          levels,
+          `ALTER TABLE rows CONVERT price FROM TEXT TO TEXT USING ${expression} ELSE 'low'`,
+          2,
+        );
+      expect(await members.release('rm-1', using('trim(price)'))).to.match(
+        /a value that its schema rejects, .*if version 2 allows that/,
+      );
+      expect(await start('rm-1', TEXT)).to.equal('');
+      expect(await members.release('rm-1', using('lower(price)'))).to.equal('');
+    });
+
     it('lists a late value, and strands no member', async () => {
       members = await Members.start(TEXT, 2);
       await members.release('rm-2', NUMBER);
@@ -65,6 +84,35 @@ describe('a release that could lose values', function () {
         );
         expect(await start('rm-1', BOTH)).to.equal('');
         expect(members.rowsAt('rm-1', 'rows')).to.deep.equal([{ id: 1, euros: 2.5, cents: null }]);
+      });
+
+    it('is refused if the version before was only refused', async () => {
+      members = await Members.start(build(1, rowsWith({ euros, size: z.enum(['s']) })), 1);
+      await members.put('rm-1', 'rows', { id: 1, euros: 2.5, size: 's' });
+      const refused = build(2, rowsWith({ euros, cents, size: z.enum(['small']) }));
+      expect(await members.release('rm-1', refused)).to.include('refused: ');
+      const last = build(
+        3,
+        rowsWith({ cents, size: z.enum(['s']) }),
+        'ALTER TABLE rows DROP COLUMN euros',
+      );
+      expect(await start('rm-1', last)).to.include('--drop rows.euros');
+    });
+
+    for (const [sql, name] of [
+      ['ALTER TABLE rows DROP COLUMN cents', 'rows.cents'],
+      ['DROP TABLE notes', 'notes'],
+    ] as const)
+      it(`is refused if only an undone release has written ${name}`, async () => {
+        const notes = { notes: { key } };
+        members = await Members.start(FIRST, 1);
+        await members.release('rm-1', build(2, { ...rowsWith({ euros, cents }), ...notes }));
+        await members.put('rm-1', 'rows', { id: 1, cents: 250 });
+        await members.put('rm-1', 'notes', { id: 1 });
+        await members.release('rm-1', FIRST);
+        const left =
+          name === 'notes' ? rowsWith({ euros, cents }) : { ...rowsWith({ euros }), ...notes };
+        expect(await members.release('rm-1', build(3, left, sql))).to.include(`--drop ${name}`);
       });
 
     it('runs at a member that skips a version, once another member serves with it', async () => {
@@ -106,6 +154,19 @@ describe('a release that could lose values', function () {
     const stock = z.int();
     const EARLIER = build(1, rowsWith({ stock }));
     const LATER = build(2, rowsWith({ stock, note: z.string().default('') }));
+
+    it('keeps the new column at a member that was cut off during the release', async () => {
+      members = await Members.start(EARLIER, 3);
+      const { world } = members;
+      const links = between(['rm-1'], ['rm-2', 'rm-3']);
+      cut(world, links, null);
+      await members.release('rm-3', LATER);
+      await members.put('rm-3', 'rows', { id: 1, stock: 1, note: 'nuts' });
+      await members.put('rm-1', 'rows', { id: 1, stock: 2 });
+      mend(world, links);
+      await world.run(10_000);
+      expect(members.rowsAt('rm-3', 'rows')).to.deep.equal([{ id: 1, stock: 2, note: 'nuts' }]);
+    });
 
     for (const operation of ['put', 'force']) {
       it(`keeps the new column during a rollout (${operation})`, async () => {

@@ -9,8 +9,13 @@ export type Stop = 'shutDown' | 'crash';
 
 const args = z.object({ table: z.string(), row: z.record(z.string(), z.json()) });
 
-/** Only the last migration may have SQL. */
-export function build(version: number, tables: TableDefinitions, sql = ''): Service {
+/** Only the migration to `sqlVersion` has SQL. */
+export function build(
+  version: number,
+  tables: TableDefinitions,
+  sql = '',
+  sqlVersion = version,
+): Service {
   const apply = (db: object, { table, row }: z.output<typeof args>): null => {
     (db as { put(table: string, row: object): void }).put(table, row);
     return null;
@@ -18,7 +23,7 @@ export function build(version: number, tables: TableDefinitions, sql = ''): Serv
   return defineService({
     ...{ name: 'shop', version, tables, queries: {} },
     migrations: Object.fromEntries(
-      Array.from({ length: version - 1 }, (_, at) => [at + 2, at + 2 === version ? sql : '']),
+      Array.from({ length: version - 1 }, (_, at) => [at + 2, at + 2 === sqlVersion ? sql : '']),
     ),
     updates: {
       put: { ordering: 'causal', args, apply },

@@ -27,8 +27,16 @@ export function* harmsOfConversions(
     if (isUncorrected(db, each))
       yield `a migration cannot convert ${show(old)} of ${table.name}.${column} in the row ${keyText(table.fieldsOf(key))}`;
   }
-  for (const { table, column } of columns.filter(isNew))
-    yield* misfitsOf(db, table, column, version);
+  // Data without an earlier start are a backup, whose cluster may have run the conversion and then retired a value.
+  const judgesSkipped = Object.keys(reviewed).length > 0;
+  for (const { table, column } of columns.filter(isNew)) {
+    const { conversions = [] } = table.columns.find(({ name }) => name === column) ?? {};
+    const own = conversions.at(-1)?.version;
+    if (own === version) yield* misfitsOf(db, table, column);
+    else if (judgesSkipped)
+      for (const misfit of misfitsOf(db, table, column))
+        yield `${misfit} (if version ${own} allows that, start it first)`;
+  }
 }
 
 function isUncorrected(db: Database, { table, column, key, value }: LostValue): boolean {
@@ -41,11 +49,8 @@ function* misfitsOf(
   db: Database,
   { name: table, description, columns, unique }: MergedTable,
   column: string,
-  version: number,
 ): Generator<string> {
-  const { choices = null, conversions = [] } = columns.find(({ name }) => name === column) ?? {};
-  // A later version may have retired a value, or added `unique`.
-  if (conversions.at(-1)?.version !== version) return;
+  const { choices = null } = columns.find(({ name }) => name === column) ?? {};
   const gives = `a migration gives ${table}.${column}`;
   const unlisted =
     choices &&

@@ -2,6 +2,7 @@
 
 import type { Database } from '../../../platform/ports/database.js';
 import { type NameHistory, nameAcross } from '../../merged/name-history.js';
+import { isCellName, SPARE_ROWS, spareNamesIn } from '../../spare/storage.js';
 import { catalogOf } from '../../sql/statement-effects.js';
 import { isMerged } from '../merged-migration.js';
 
@@ -20,7 +21,8 @@ export function pendingDropsIn(db: Database, history: NameHistory, written: numb
     (step) => step[0] > written && history.conversionAt(step) === undefined,
   );
   const tables = moves.length === 0 ? [] : [...catalogOf(db).values()];
-  return moves.flatMap(([version, table, column, to], at) => {
+  return moves.flatMap((step, at) => {
+    const [version, table, column, to] = step;
     const earlier = moves.slice(0, at);
     const [tableThen] = nameAcross([table, null], earlier, true) ?? [];
     const stored = tables.find(({ name }) => name.toLowerCase() === tableThen);
@@ -30,14 +32,28 @@ export function pendingDropsIn(db: Database, history: NameHistory, written: numb
     const cell = stored?.columns.find(({ name }) => name === columnThen);
     const isStored = (column === null ? stored : cell) !== undefined;
     const isSet = cell === undefined ? '1' : `"${cell.name}" IS NOT ${cell.fallback ?? 'NULL'}`;
-    const hasValues =
-      isStored && db.get(`SELECT 1 FROM "${stored?.name}" WHERE ${isSet}`) !== undefined;
+    const hasValues = isStored
+      ? db.get(`SELECT 1 FROM "${stored?.name}" WHERE ${isSet}`) !== undefined
+      : hasSpareValues(db, history.droppedBy(step));
     return {
       version,
       name: column === null ? table : `${table}.${column}`,
       losesValues: (logged) => hasValues || logged > (isStored ? 0 : written),
     };
   });
+}
+
+/** A build that these data have never run, or have undone, may have written them (rule N14). */
+function hasSpareValues(db: Database, [table = '', column]: readonly string[]): boolean {
+  const names = spareNamesIn(db).get(table);
+  const cell = names?.find((name) => isCellName(name) && name.slice(1) === column);
+  if (names === undefined || (column !== undefined && cell === undefined)) return false;
+  const rows = `SELECT 1 FROM ${SPARE_ROWS} WHERE table_id = ?`;
+  const found =
+    cell === undefined
+      ? db.get(rows, [table])
+      : db.get(`${rows} AND cells ->> ? IS NOT NULL`, [table, `$."${cell}"`]);
+  return found !== undefined;
 }
 
 /** Names all drops, so that one flag allows them. `drops` is in the order of the versions, and not empty. */

@@ -4,8 +4,9 @@
  */
 
 import type { WriteLayout } from '../../../engine/recorded/index.js';
+import { majorityIn } from '../../../log/membership.js';
 import type { LinkId } from '../../../platform/runtime/links.js';
-import { isBranch } from '../../../replica/questions.js';
+import { isBranch, silentIn } from '../../../replica/questions.js';
 import type { ReplicaContext } from '../components.js';
 import type { DriverPart } from '../parts.js';
 import type { PeerVersions } from '../peer-versions.js';
@@ -41,10 +42,7 @@ export class WiderTables implements DriverPart {
     const { state, links, service } = this.#context;
     const peers = this.#peers;
     this.#learn();
-    // A branch without its link cannot know what the office has released.
-    const isCutOff =
-      isBranch(state) &&
-      [...state.membersAndLearners.values()].every(({ link }) => link === null || link === ended);
+    const isCutOff = this.#isCutOff(ended);
     this.own = this.#widerThan(service.engine.service.recording.layout);
     for (const link of state.frontends.keys()) {
       const { signature, versions } = peers.at(link) ?? {};
@@ -56,6 +54,18 @@ export class WiderTables implements DriverPart {
       this.#sent.set(link, tables.join());
       links.send(link, { kind: 'wider-tables', tables });
     }
+  }
+
+  /** A branch without its link, or a member in a minority, cannot know what the other members have released. */
+  #isCutOff(ended: LinkId | undefined): boolean {
+    const { state, loop } = this.#context;
+    if (isBranch(state))
+      return [...state.membersAndLearners.values()].every(
+        ({ link }) => link === null || link === ended,
+      );
+    const { configuration } = state.membership;
+    const silent = silentIn({ state, nowMs: loop.nowMs() }, configuration);
+    return configuration.members.length - silent.length < majorityIn(configuration);
   }
 
   #learn(): void {
