@@ -1,6 +1,6 @@
 /**
  * Measures what history and one consumer cost updates, and whether memory grows with the history.
- * Usage: `node dist/bench/changes-main.js [ROUNDS] [UPDATES]`. docs/internals/benchmarks.md gives the method.
+ * Usage: `node dist/bench/changes-main.js [ROUNDS] [UPDATES]`. bench/README.md gives the method.
  */
 
 import { spawn } from 'node:child_process';

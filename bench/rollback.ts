@@ -1,5 +1,5 @@
 /**
- * What a release and its rollback cost a start, by the number of rows (docs/internals/benchmarks.md).
+ * What a release and its rollback cost a start, by the number of rows (bench/README.md).
  *
  *     node dist/bench/rollback.js [ROWS…]
  */

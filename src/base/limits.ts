@@ -8,7 +8,7 @@ export const LIMITS = {
 
   /** Encoded arguments of one operation. Beyond: TOO_LARGE. */
   argumentBytes: 128 * 1024,
-  /** The encoded arguments and recorded writes of one update. Beyond: TOO_LARGE. */
+  /** The encoded arguments and recorded writes of one update. During a release or a cut, a `put` may count twice. Beyond: TOO_LARGE. */
   recordedBytes: 440 * 1024,
   /** A recorded `apply`, whatever its `applyMs`, because it blocks a front end or the primary. Beyond: the update is refused. */
   recordingMs: 2000,

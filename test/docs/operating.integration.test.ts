@@ -26,6 +26,7 @@ const REFERENCE = [
   'deployment',
   'errors',
   'formats',
+  'imports',
   'limits',
   'metrics',
 ];
@@ -311,7 +312,7 @@ describe('the operating pages (left out without one of their programs)', () => {
       const files = filesIn('db/movies', '.csv').map((file) => [file, Buffer.from(read(file))]);
       const zip = zipSync(Object.fromEntries(files) as Record<string, Buffer>);
       writeFileSync(join(site.folder, 'ml-latest-small.zip'), zip);
-      const script = block('built-in-services', 'hearsay import');
+      const script = block('imports', 'hearsay import');
       expect(await answers(script, 'movie movieId=1\n')).to.include('"title"');
     });
 

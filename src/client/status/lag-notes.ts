@@ -64,7 +64,7 @@ function backlogNotes(members: readonly Reporter[]): string[] {
     .filter(({ backlog }) => backlog?.isDamaged === true)
     .map(
       ({ name }) =>
-        `the backlog of ${name} is damaged: keep its data directory, and see "A backlog is damaged" in docs/reference/errors.md`,
+        `the backlog of ${name} is damaged: keep its data directory, and see "A backlog is damaged" in docs/operating/emergencies.md`,
     );
   return sizes.length === 0 ? damages : [`backlog on disk: ${sizes.join(', ')}`, ...damages];
 }
