@@ -587,13 +587,14 @@ export class World {
     scheduler: Parameters<Surroundings['keepConnected']>[2],
   ): KeepConnected {
     const random = this.random.child(`dialer-${host}`);
-    return (address, onConnection) =>
+    return (address, onConnection, onLost) =>
       keepConnected({
         transport,
         address,
         scheduler,
         random: random.child(address),
         onConnection,
+        onLost,
         isMetered: this.machines.get(host)?.isBranch === true,
       });
   }

@@ -137,6 +137,8 @@ export const LIMITS = {
   branchHistoryMs: 8 * 24 * 3_600_000,
   /** Least wait of a refilled cluster for branches that opened after its backup (rule L6). Beyond: their old updates are unsettled or lost. */
   refillMs: 35 * 24 * 3_600_000,
+  /** Wait of a started branch for the office's verdict on its disk (rule Q8). Beyond: it decides the updates of its home. */
+  verdictMs: 3000,
   /** Forced results kept for retries. Beyond: a retry of the oldest large result is EXPIRED. */
   resultsBytes: 64 * 1024 * 1024,
 

@@ -21,6 +21,8 @@ export interface BranchHealth {
   readonly lostUpdates: number;
   /** Set for 30 days after a refill that its history could supply only from this time on. */
   readonly historyFromMs?: number | undefined;
+  /** Set for 30 days after its disk was replaced, copied or damaged, if the service has homes. */
+  readonly mayRepeat?: boolean | undefined;
   readonly unsettledUpdates: number;
   readonly failedUpdates: number;
 }

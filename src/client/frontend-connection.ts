@@ -225,14 +225,14 @@ export class FrontendConnection {
     });
   }
 
-  /** Looks for a front end whose writes all members can store (rule N4). */
+  /** Looks for a front end whose writes all members can store (rule N4), or that is at the update's home (rule Q3). */
   #tryOtherBuild(): void {
     const nowMs = this.#components.scheduler.monotonicMs();
     for (const [address, atMs] of this.#sentOnAtMs)
       if (nowMs - atMs >= OTHER_BUILD_MS) this.#sentOnAtMs.delete(address);
     if (!this.hasOthers || this.#sentOnAtMs.has(this.#dialled)) return;
     this.#sentOnAtMs.set(this.#dialled, nowMs);
-    this.leaveIfPossible('a release is under way');
+    this.leaveIfPossible('another front end may suit the request');
   }
 
   #moveIfIdle(): void {

@@ -9,5 +9,8 @@ export const LEAST_CLUSTER_VERSION = 8;
 /** The oldest cluster version in stored data, and the newest that this program can run. */
 export const CLUSTER_VERSIONS = [1, 9] as const;
 
+/** From this cluster version on, every replica heeds homes (rule Q2). */
+export const HOMES_VERSION = 9;
+
 export const canRun = ([oldest, newest]: readonly [number, number], version: number): boolean =>
   oldest <= version && version <= newest;

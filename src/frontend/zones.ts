@@ -55,7 +55,8 @@ export function mustSpanZones(state: FrontendState, copies: number): boolean {
 }
 
 /** Whether a replica that has executed a forced update also has it on disk. */
-export function holdsDurably(answer: Answer, { timestamp }: ForcedAnswered): boolean {
+export function holdsDurably(answer: Answer, { timestamp, heldAs }: ForcedAnswered): boolean {
+  if (heldAs !== undefined) return heldAs.leq(answer.replicaTimestamp);
   const seq = orderedIn(timestamp);
   if (orderedIn(answer.replicaTimestamp) >= seq) return true;
   // The commit number reaches the disk later than the entry. The log of the executed view has the executed entries.

@@ -95,7 +95,9 @@ export class StoreTable {
     return runs.reduce((most, [by, , last]) => (by === opening ? Math.max(most, last) : most), 0);
   }
 
-  addCausal(update: Executed): void {
+  /** `decided` is the result in the record of a branch's decision (rule Q5). It has no position in the forced log. */
+  addCausal(update: Executed, decided?: ForcedResult): void {
+    if (decided !== undefined) return this.addForced(update, decided, 0, 0);
     const record = this.#recordFor(update);
     if (record !== undefined) addToRuns(record, update);
   }

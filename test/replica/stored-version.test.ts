@@ -3,7 +3,7 @@
 import { expect } from 'chai';
 import { foundation } from '../../lab/cores/identities.js';
 import type { MemberId, Name } from '../../src/base/ids.js';
-import { LEAST_CLUSTER_VERSION } from '../../src/compat/release.js';
+import { CLUSTER_VERSIONS, LEAST_CLUSTER_VERSION } from '../../src/compat/release.js';
 import { TestReplica } from './support.js';
 
 describe('a stored lower cluster version', () => {
@@ -19,7 +19,8 @@ describe('a stored lower cluster version', () => {
         replica.wait(300);
         replica.durable();
       }
-      expect(replica.state.membership.configuration.version).to.equal(LEAST_CLUSTER_VERSION);
+      const wanted = branches ? LEAST_CLUSTER_VERSION : CLUSTER_VERSIONS[1];
+      expect(replica.state.membership.configuration.version).to.equal(wanted);
       expect(replica.state.membership.configuration.branches).to.deep.equal(branches);
     });
 });

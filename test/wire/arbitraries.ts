@@ -425,6 +425,7 @@ export const MESSAGES: { readonly [Kind in MessageKind]: fc.Arbitrary<MessageOf<
     timestamp: aTimestamp,
     copies: whole,
     latest: aStamp,
+    heldAs: aTimestamp,
   }),
   heartbeat: of('heartbeat', {
     status: fc.record({

@@ -52,6 +52,20 @@ function isNear(wrong: string, name: string): boolean {
   return wanted.startsWith(typed) || editDistance(typed, wanted) <= (name.length < 4 ? 1 : 2);
 }
 
+const wordsOf = (text: string): string[] => text.toLowerCase().match(/\p{L}+|\p{N}+/gu) ?? [];
+
+/** Whether two names differ only in case and punctuation, or by one slip in a word of four letters or more. */
+export function isSlipOf(typed: string, name: string): boolean {
+  if (typed.length > name.length + 2) return false;
+  const [got, wanted] = [wordsOf(typed), wordsOf(name)];
+  if (got.join('') === wanted.join('')) return true;
+  const [index, second] = wanted.flatMap((word, place) => (word === got[place] ? [] : place));
+  if (got.length !== wanted.length || index === undefined || second !== undefined) return false;
+  const [slip, word] = [got[index] as string, wanted[index] as string];
+  const isSwap = slip.split('').sort().join() === word.split('').sort().join();
+  return /^\p{L}{4}/u.test(word) && editDistance(slip, word) <= (isSwap ? 2 : 1);
+}
+
 /** Letters to insert, delete or replace to turn one word into the other (Levenshtein). */
 function editDistance(from: string, to: string): number {
   let previous = Array.from({ length: to.length + 1 }, (_, index) => index);

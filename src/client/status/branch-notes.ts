@@ -40,6 +40,14 @@ const CONCERNS: readonly Concern[] = [
       'if a branch has lost updates, read its log, check its disk, and keep its data directory',
   },
   {
+    describe: ({ health, name }) =>
+      health?.mayRepeat
+        ? `may have lost decisions, so the numbers of the home ${name} may repeat`
+        : null,
+    remedy:
+      "if a home's numbers may repeat, compare its rows with the receipts that its tills have issued, and count its stock",
+  },
+  {
     describe: ({ health }) =>
       health?.historyFromMs === undefined
         ? null

@@ -31,6 +31,8 @@ export interface TableDefinition {
   readonly removeBy?: readonly (readonly string[])[];
   /** With `'forced'`, only forced updates and `seed` write the table, so its writes never race. @default 'causal' */
   readonly ordering?: 'causal' | 'forced';
+  /** The first key column, if its text names a row's home. Only updates with that home write the row. Needs `ordering: 'forced'`. */
+  readonly home?: string;
   /** Lists of columns whose values no two rows may share, as in `[['email']]`. Null equals nothing. Needs `ordering: 'forced'`. */
   readonly unique?: readonly (readonly string[])[];
   /** The rows that must exist for a row of this table. */

@@ -10,6 +10,7 @@ import type { ForcedResult } from '../../log/results-table.js';
 import type { StateDatabase } from '../../platform/ports/database.js';
 import { DISCARD, RETRY } from '../../wire/failed-updates.js';
 import { type ForcedMigration, MIGRATE } from '../../wire/forced-migration.js';
+import { ADD_HOMES, type Homes } from '../../wire/homes.js';
 import type { Arguments, QueryCall } from '../../wire/messages.js';
 import type { Service } from '../service/define.js';
 import type { FileMoves } from '../merged/file-moves.js';
@@ -29,6 +30,7 @@ interface Reader {
 interface Writer {
   resolve(action: 'retry' | 'discard', id: string): ForcedResult;
   migrate(migration: ForcedMigration): ForcedResult;
+  addHomes(homes: Homes): ForcedResult;
 }
 
 /** A `user` must pass the service's permissions. Only replicas send the operations of a `member`. */
@@ -82,12 +84,19 @@ const TABLE: Record<string, Rights & Handler> = {
     ...{ kind: 'update', caller: 'member' },
     execute: (writer, args) => writer.migrate(args as ForcedMigration),
   },
+  [ADD_HOMES]: {
+    ...{ kind: 'update', caller: 'member' },
+    execute: (writer, args) => writer.addHomes(args as Homes),
+  },
 };
 
 export const BUILT_INS: ReadonlyMap<string, Rights & Handler> = new Map(Object.entries(TABLE));
 
 export const isBuiltInUpdate = (operation: string): boolean =>
   BUILT_INS.get(operation)?.kind === 'update';
+
+export const isMembersUpdate = (operation: string): boolean =>
+  BUILT_INS.get(operation)?.caller === 'member';
 
 /** Whether only operators and members may send an update. An import is no entry of the table, because the primary records it. */
 export const isOperatorsUpdate = (operation: string): boolean =>

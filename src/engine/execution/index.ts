@@ -1,6 +1,12 @@
 /** The door to running updates and queries, beside the class `Engine`. */
 
-export { BUILT_INS, guardedOperationsOf, isBuiltInUpdate, isOperatorsUpdate } from './built-ins.js';
+export {
+  BUILT_INS,
+  guardedOperationsOf,
+  isBuiltInUpdate,
+  isMembersUpdate,
+  isOperatorsUpdate,
+} from './built-ins.js';
 export type { DroppedAfter } from './dropped-writes.js';
 export { withFailures } from './failed-updates.js';
 export { asServiceFile, withLoggedLeftovers } from './leftover-log.js';

@@ -18,6 +18,7 @@ import type { UpdateBodies } from './update-bodies.js';
 import type { Supervisor } from '../limits/supervisor.js';
 import { encodeRefusal, withSharedTexts } from '../recorded/decision.js';
 import { expectFitting } from './record-call.js';
+import { type HomeRows, homeRowsOf } from '../recorded/homes.js';
 import { TrialState, TriedUpdate } from '../recorded/trial-state.js';
 
 export interface TrialInit {
@@ -33,6 +34,9 @@ export interface TrialInit {
 export type Tried = {
   /** The outcome follows from more than `schema.forced` and the call (rule N10). */
   readonly restsOnState: boolean;
+  /** The home that this build's arguments name, and the homes whose rows a done update writes (rule Q1). */
+  readonly home?: string | undefined;
+  readonly homeRows?: HomeRows | undefined;
 } & (
   | { readonly kind: 'done' | 'refused'; readonly decision: string }
   /** The update must come again after a quorum read: it edits a row that is missing here, reads a causal table, or is judged here. */
@@ -74,7 +78,9 @@ export function tryForced(
         if (outcomes.length > 0 && !restsOnState) return;
         if (!isAfterRead) return void outcomes.push({ kind: ending, restsOnState });
       }
-      outcomes.push({ kind: ending === 'result' ? 'done' : 'refused', decision, restsOnState });
+      const kind = ending === 'result' ? 'done' : 'refused';
+      const homeRows = kind === 'done' ? homeRowsOf(tried.writes) : undefined;
+      outcomes.push({ kind, decision, restsOnState, home: tried.home, homeRows });
       if (ending === 'result') tried.keep();
       else if (!tried.undo()) return;
       length += decision.length;
@@ -93,9 +99,10 @@ export function tryForced(
   const isCapped =
     overrun === 'time' && service.limitsOf(stopped.operation).applyMs >= LIMITS.recordingMs;
   const message = forcedFailure(service.name, stopped.operation, isCapped ? TOO_SLOW : OVERRAN);
+  const home = service.recording.homes.homeOf(stopped.operation, stopped.args);
   return [
     ...outcomes,
-    { kind: 'refused', decision: encodeRefusal({ message }), restsOnState: false },
+    { kind: 'refused', decision: encodeRefusal({ message }), restsOnState: false, home },
   ];
 }
 

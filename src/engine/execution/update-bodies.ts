@@ -16,7 +16,7 @@ import {
   updatesIn,
 } from '../../log/record.js';
 import { formOfBody, formOfRequest, hasSentArguments, withTermsOf } from '../../log/update-form.js';
-import { isBuiltInUpdate } from './built-ins.js';
+import { isBuiltInUpdate, isMembersUpdate } from './built-ins.js';
 import { KnownCalls } from '../calls/known-calls.js';
 import type { Service } from '../service/define.js';
 import { atPresent, atTime } from '../environment/update-time.js';
@@ -29,7 +29,6 @@ import type { Arguments, QueryCall } from '../../wire/messages.js';
 import { withMark, withoutMark } from '../../wire/random-mark.js';
 import { argumentsForSchema } from '../calls/marked-updates.js';
 import type { OfferedUpdate } from '../../wire/log-fields.js';
-import { MIGRATE } from '../../wire/forced-migration.js';
 
 export type UnjudgedUpdate = Omit<UpdateBody, 'digest'> &
   Pick<OfferedUpdate, 'made'> & { readonly calledAtMs?: number | undefined };
@@ -209,7 +208,7 @@ export class UpdateBodies {
         return ordering === 'forced' ? null : 'only the primary supplies statements';
       case 'trial':
       case 'call':
-        if (operation === MIGRATE && ordering === 'forced') return null;
+        if (isMembersUpdate(operation) && ordering === 'forced') return null;
         return (
           this.calls.objectionTo(call, isPeerNewer) ??
           (this.orderingOf(operation) === ordering ? null : `${operation} is not ${ordering}`)

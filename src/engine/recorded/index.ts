@@ -3,6 +3,8 @@
 export { AS_PARSED, defaultsIn } from './applied-arguments.js';
 export { decodeDecision, encodeRefusal, mergedWritesOf, withSharedTexts } from './decision.js';
 export { decodeWrites, recordingVersionIn } from './format.js';
+export { hasBranchDecided, type KeptDecision, keptDecisionOf } from './home-results.js';
+export type { DeclaredHomes } from './homes.js';
 export {
   creationOf,
   importedColumnsOf,

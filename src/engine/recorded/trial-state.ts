@@ -78,6 +78,8 @@ export class TriedUpdate {
   readsCausal = false;
   /** What `apply` gets in place of the logged arguments (rule N16). */
   ownArguments: UpdateBody['args'] | undefined;
+  /** The home that those arguments name (rule Q1). */
+  home: string | undefined;
   readonly #trial: TrialState;
   readonly #body: Writer;
   readonly #isAfterRead: boolean;

@@ -41,6 +41,7 @@ function nextFormOf(
     case 'other-ordering':
       return { kind: 'rejected', reason: reasonOf(declined), soFar: sentFormOf(form) };
     case 'rollout':
+    case 'home':
     case null:
       return null;
   }

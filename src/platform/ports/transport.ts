@@ -150,4 +150,6 @@ export interface Transport {
 export type KeepConnected = (
   address: string,
   onConnection: (connection: Connection) => void,
+  /** Called whenever a dial has failed, or a connection has ended. */
+  onLost?: () => void,
 ) => { stop(): void };

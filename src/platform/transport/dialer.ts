@@ -17,7 +17,8 @@ export interface DialerInit {
   readonly random: Random;
   /** Gets each new connection; sets its handlers at once, as with `dial`. */
   readonly onConnection: (connection: Connection) => void;
-
+  /** Called whenever a dial has failed, or a connection has ended. */
+  readonly onLost?: (() => void) | undefined;
   /** Pauses stay short for this long at first, because peers often start together. @default 0 */
   readonly eagerMs?: number;
   /** Each attempt may cost a TLS handshake with a proxy, so attempts get rare in a long outage. @default false */
@@ -91,7 +92,8 @@ class ConnectionKeeper implements Dialer {
 
   #dialLater(): void {
     if (this.#isStopped) return;
-    const { random, scheduler } = this.#init;
+    const { random, scheduler, onLost } = this.#init;
+    onLost?.();
     const isEager = scheduler.monotonicMs() < this.#eagerUntilMs;
     const longestMs = isEager ? EAGER_PAUSE_MS : LIMITS.reconnectMaxMs;
     const extraMs =

@@ -140,12 +140,16 @@ export function notePromises(turn: MembersTurn): void {
   }
 }
 
+const HAS_TWIN = 'the office hears another process of that name; stop one of the two';
+
 export function onClaimGranted(
   { state }: MembersTurn,
   peer: MemberPeer,
   { boot }: ClaimGranted,
 ): void {
-  if (isSameBoot(boot, state.self.boot)) state.fences.granted.add(peer.name);
+  if (!isSameBoot(boot, state.self.boot)) return;
+  state.fences.granted.add(peer.name);
+  if (state.branches.doubt === HAS_TWIN) state.branches.doubt = null;
 }
 
 /** How long to wait for objections if only a majority has granted a start, ms. */
@@ -178,7 +182,10 @@ export function onClaimRefused(turn: MembersTurn, message: ClaimRefused): void {
   const { self, fences } = state;
   const { reason, detail } = message;
   // A branch cannot tell whether it is the original or the copy, and its clients need it in either case (rule L4).
-  if (self.branch !== undefined && reason === 'duplicate') return;
+  if (self.branch !== undefined && reason === 'duplicate') {
+    state.branches.doubt ??= HAS_TWIN;
+    return;
+  }
   // A disk that has forgotten something ends the identity, also one that has been claimed.
   if (state.label.isStartGranted && reason !== 'rolled-back' && self.branch === undefined) {
     // The peer has not yet noticed that the previous process ended, but a majority has.

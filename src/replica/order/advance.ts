@@ -36,7 +36,7 @@ export function advanceOrder(turn: OrderTurn): void {
   } else answerPrimary(turn);
   if (forced.hasReachedDisk && isBranch(state)) readyAll(turn);
   advancePending(turn);
-  if (isTrialDue(state)) turn.effects.push({ kind: 'try' });
+  if (isTrialDue(state) || forced.atHome.size > 0) turn.effects.push({ kind: 'try' });
   forced.hasReachedDisk = false;
 }
 

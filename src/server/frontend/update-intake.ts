@@ -25,7 +25,7 @@ import { BUILT_INS, madeBodyOf } from '../../engine/execution/index.js';
 import { BodyMaker, type BodyMakerInit, type Draft, rejected } from './body-maker.js';
 import { runsCodeFor } from './code-limits.js';
 
-type Operation = Pick<OperationDescription, 'ordering' | 'hasCheck' | 'checkConsistency'>;
+type Operation = Pick<OperationDescription, 'ordering' | 'hasCheck' | 'checkConsistency' | 'home'>;
 
 interface Arrival {
   readonly client: LinkId;
@@ -54,6 +54,7 @@ export class UpdateIntake {
 
   add(client: LinkId, request: Draft, operation: Operation): void {
     const arrival = { client, request, operation };
+    if (operation.home !== undefined) request.hasHome = true;
     // No update may overtake a waiting one.
     if (this.#waiting.length > 0 || runsCodeFor(this.#init.service, request.operation)) {
       this.#waiting.push(arrival);

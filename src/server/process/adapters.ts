@@ -74,13 +74,14 @@ export async function openAdapters(
   const discovery = discoveryOf(options, { scheduler, random, say: sink.say.bind(sink) });
   const { transport } = network;
   const isMetered = role === 'replica' && options.branch === true;
-  const keep: KeepConnected = (address, onConnection) =>
+  const keep: KeepConnected = (address, onConnection, onLost) =>
     keepConnected({
       transport,
       address,
       scheduler,
       random,
       onConnection,
+      onLost,
       eagerMs: EAGER_MS,
       isMetered,
     });

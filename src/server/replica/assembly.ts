@@ -16,12 +16,13 @@ import { EventRelay } from './event-relay.js';
 import type { RecoveredReplica } from './disk/recovery.js';
 import { ReplicaDisk } from './disk/disk.js';
 import { Rebuilder } from './rejoin/rebuild.js';
-import { Losses } from './rejoin/loss-note.js';
+import { Losses, noteReplacedDisk } from './rejoin/loss-note.js';
 import type { ResubmissionInit } from './rejoin/resubmission.js';
 import { StoredInheritance } from './rejoin/stored-inheritance.js';
 import { StrandedRecords } from './rejoin/stranded-records.js';
 import { UnsettledUpdates } from './rejoin/unsettled.js';
 import { ChangeFeed, type RecoveredHistory } from './history/feed.js';
+import { HomeGuard } from './home-guard.js';
 import { PeerConnections } from './peer-connections.js';
 import type { ReplicaComponents, ReplicaContext } from './components.js';
 import { type DriverPart, partsByKind } from './parts.js';
@@ -130,6 +131,7 @@ export function assemble(
     signatureNews,
     widerTables,
     migrator,
+    execution.homes,
     lateRowReview(context, () => tables.reviewRows(rollout.peers.declaring)),
     duplicates,
     orphans,
@@ -201,6 +203,7 @@ function connectPeers(
     },
     onOlderCopy: (message) =>
       loop.handle({ kind: 'must-rejoin', reason: 'rolled-back', message, nowMs: loop.nowMs() }),
+    onUnreachable: () => loop.handle({ kind: 'office-unreachable', nowMs: loop.nowMs() }),
     onStranger: init.onStranger,
   });
 }
@@ -255,8 +258,20 @@ function executionParts(
   const sweeper = new TombstoneSweeper(context);
   const bytes = state.tuning.quotaBytes;
   const quota = new Quota({ ...context, name: init.name, bytes, disk: disk.reserve });
-  const admission = new Admission(context, { work, rollout, quota });
-  return { admission, work, updates, migrator, feed, disk, comparison, notices, wholeTables };
+  const homes = new HomeGuard(context, components, rollout.peers);
+  const admission = new Admission(context, { work, rollout, quota, homes });
+  return {
+    admission,
+    homes,
+    work,
+    updates,
+    migrator,
+    feed,
+    disk,
+    comparison,
+    notices,
+    wholeTables,
+  };
 }
 
 function stateObservers(components: ReplicaComponents, context: ReplicaContext, builds: Builds) {
@@ -284,6 +299,7 @@ function resubmissionParts(
   const { init, scheduler } = context;
   const unsettled = new UnsettledUpdates(context, disk.writer);
   const losses = new Losses(context.journal, scheduler, init.lossNote ?? null);
+  noteReplacedDisk(context, losses);
   const forResubmission: ResubmissionInit = {
     ...{ context, losses, writer: disk.writer },
     rememberedAt: (link) => peerConnections.rememberedAt(link),

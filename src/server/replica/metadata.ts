@@ -73,6 +73,8 @@ const SCHEMAS = {
     lost: z.number(),
     /** The start of a history that did not reach the backup of a restored cluster. */
     historyFromMs: z.number().nullable(),
+    /** A home's decisions may be lost, or another site may have decided meanwhile (rule Q9). */
+    mayRepeat: z.boolean().optional(),
   }),
 };
 

@@ -58,6 +58,8 @@ export interface PeerConnectionsInit {
   readonly onLinkUp: (link: LinkId, counterpart: Counterpart) => void;
   /** Called if a member's hello shows that this replica is an older copy. */
   readonly onOlderCopy: (message: string) => void;
+  /** Called once, when a branch has dialled each member in vain. */
+  readonly onUnreachable?: () => void;
   readonly onUnreadableBacklog: (cause: unknown) => void;
   /** Receives the hello of a replica of another cluster. */
   readonly onStranger?: ((hello: Hello) => void) | undefined;
@@ -82,6 +84,8 @@ export class PeerConnections {
   /** The hellos of branches that name an entry which is not committed here yet. */
   readonly #ahead = new Map<LinkId, ReplicaHello>();
   readonly #refuted = new Map<MemberId, LastRecord>();
+  /** The members that a branch has dialled in vain. Null once that were all. */
+  #missed: Set<Name> | null = new Set();
   #isAsking = false;
   readonly #seeds: AddressBook;
   readonly #quiet: QuietLinks;
@@ -95,9 +99,18 @@ export class PeerConnections {
       links: init.links,
       hello: () => replicaHello(this.#introduction),
       endsUnwanted: false,
+      onLost: (name) => this.#onLost(name),
     });
     const hasDialled = (name: Name): boolean => this.#dialled.linkTo(name) !== null;
     this.#introduction = { ...init.introduction, hasDialled, refuted: this.#refuted };
+  }
+
+  #onLost(name: Name): void {
+    const { self, membership } = this.#init.introduction.state;
+    const missed = self.branch === undefined ? undefined : this.#missed?.add(name);
+    if (!missed || !membership.configuration.members.every((each) => missed.has(each.name))) return;
+    this.#missed = null;
+    this.#init.onUnreachable?.();
   }
 
   /** Updates the set of dialled peers. Called after each membership change, and every second. */

@@ -7,13 +7,15 @@ import type { KeepConnected } from '../../platform/ports/transport.js';
 import type { LinkId, Links } from '../../platform/runtime/links.js';
 import type { Hello } from '../../wire/messages.js';
 
-export interface DialledInit {
+export interface DialledInit<Key = string> {
   readonly keepConnected: KeepConnected;
   readonly links: Links;
   /** The first message on each connection. */
   readonly hello: () => Hello;
   /** If true, an unwanted connection closes at once. Otherwise it stays open, but is not redialled. */
   readonly endsUnwanted: boolean;
+  /** Called whenever a dial has failed, or a connection has ended. */
+  readonly onLost?: (key: Key) => void;
 }
 
 interface Kept {
@@ -24,11 +26,11 @@ interface Kept {
 }
 
 export class Dialled<Key extends string> {
-  readonly #init: DialledInit;
+  readonly #init: DialledInit<Key>;
   readonly #kept = new Map<Key, Kept>();
   readonly #keys = new Map<LinkId, Key>();
 
-  constructor(init: DialledInit) {
+  constructor(init: DialledInit<Key>) {
     this.#init = init;
   }
 
@@ -43,17 +45,21 @@ export class Dialled<Key extends string> {
   }
 
   #keep(key: Key, address: string): void {
-    const { keepConnected, links, hello } = this.#init;
-    const dialer = keepConnected(address, (connection) => {
-      const kept = this.#kept.get(key);
-      const link = links.add(connection, () => {
-        this.#keys.delete(link);
-        if (kept?.link === link) kept.link = null;
-      });
-      this.#keys.set(link, key);
-      if (kept !== undefined) kept.link = link;
-      links.send(link, hello());
-    });
+    const { keepConnected, links, hello, onLost } = this.#init;
+    const dialer = keepConnected(
+      address,
+      (connection) => {
+        const kept = this.#kept.get(key);
+        const link = links.add(connection, () => {
+          this.#keys.delete(link);
+          if (kept?.link === link) kept.link = null;
+        });
+        this.#keys.set(link, key);
+        if (kept !== undefined) kept.link = link;
+        links.send(link, hello());
+      },
+      () => onLost?.(key),
+    );
     this.#kept.set(key, { address, dialer, link: null });
   }
 

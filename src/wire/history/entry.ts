@@ -28,6 +28,7 @@ import type { WrittenKey } from './change.js';
 /** How an update ended at the replica that executed it. */
 export interface Execution {
   readonly keys: readonly WrittenKey[];
+  /** In a causal record, this is `SECOND_BODY`, or a list with the result of a branch's decision (rule Q5). */
   readonly result?: unknown;
   readonly error?: string | undefined;
   /** The members gave the update up (rule A26), so a replay must not run it. */

@@ -14,6 +14,7 @@ const health: z.ZodType<BranchHealth> = z.object({
   clockAheadMs: z.int(),
   lostUpdates: count,
   historyFromMs: count.max(8.64e15).optional(),
+  mayRepeat: z.boolean().optional(),
   unsettledUpdates: count,
   failedUpdates: count,
 });

@@ -27,6 +27,7 @@ import {
   timestamp,
   type ValueOf,
   whole,
+  since,
 } from '../fields.js';
 import { entry, forcedOutcome, trial } from '../log-fields.js';
 
@@ -68,8 +69,10 @@ export const requestedUpdate = {
 
 export const entries = list(entry, LIMITS.gossipRecords);
 
-/** Why a replica has declined an update, if the front end acts on that. */
-export const cause = optional(oneOf(['missing-row', 'causal-read', 'other-ordering', 'rollout']));
+/** Why a replica has declined an update, if the front end acts on that. `home` needs protocol 13. */
+export const cause = optional(
+  oneOf(['missing-row', 'causal-read', 'other-ordering', 'rollout', 'home']),
+);
 
 const result = fields({ of: forcedOutcome, timestamp, copies: whole(), latest: stamp });
 const refusal = fields({ code, message: longText });
@@ -89,6 +92,8 @@ export const FORCED_MESSAGES = {
     /** Members that hold the update durably: at least a majority, or 0 if the result has expired. */
     copies: whole(),
     latest: stamp,
+    /** If a branch has decided the update: a replica with these records has the decision (rule Q6). */
+    heldAs: since(13, optional(timestamp)),
   }),
 
   /** A backup passes an update on to the primary. */

@@ -24,20 +24,22 @@ export const receiptsFor = (
 function receiptFor(state: GossipState, id: Id): StoreReceipt {
   const { stores, log, value } = state;
   const known = stores.recall(id);
-  if (known.kind === 'ordered') {
+  if (known.kind === 'ordered' && known.position > 0) {
     // After a restore, the position belongs to the earlier cluster.
     const position = Math.min(known.position, orderedIn(value.value()));
     const copies = holders(state, (held) => orderedIn(held) >= position);
     return { kind: 'executed', result: known.result, copies };
   }
-  if (known.kind !== 'executed') return { kind: known.kind, result: null, copies: 0 };
+  if (known.kind === 'absent' || known.kind === 'unknown')
+    return { kind: known.kind, result: null, copies: 0 };
   const position = log.withNumber(id.session, id.n)[0]?.positions[0];
   const timestamp = position === undefined ? log.collected : timestampOf(log.at(position));
   const isHeld = (held: VectorTimestamp): boolean =>
     [...timestamp].every(
       ([origin, seq]) => held.get(origin) >= seq || state.membership.dropped.has(origin),
     );
-  return { kind: 'executed', result: null, copies: holders(state, isHeld) };
+  const result = known.kind === 'ordered' ? known.result : null;
+  return { kind: 'executed', result, copies: holders(state, isHeld) };
 }
 
 function holders(state: GossipState, isHeld: (timestamp: VectorTimestamp) => boolean): number {

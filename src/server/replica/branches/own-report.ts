@@ -51,12 +51,13 @@ export class OwnReport implements DriverPart {
   get #health(): BranchHealth {
     const { service } = this.#context;
     const { reserve, unsettled, losses } = this.#sources;
-    const { lost = 0, historyFromMs = null } = losses.recent ?? {};
+    const { lost = 0, historyFromMs = null, mayRepeat } = losses.recent ?? {};
     return {
       disk: reserve.reading?.level ?? 'ok',
       clockAheadMs: this.#clockAheadMs,
       lostUpdates: lost,
       ...(historyFromMs !== null && { historyFromMs }),
+      ...(mayRepeat && { mayRepeat }),
       unsettledUpdates: unsettled.count,
       failedUpdates: service.failedCount,
     };

@@ -12,6 +12,7 @@ import {
 import { bytesOfBody, type UpdateBody, updatesIn } from '../../../log/record.js';
 import type { ForcedResult } from '../../../log/results-table.js';
 import type { ReplicaEffect } from '../../../replica/interface/effects.js';
+import { decisionIn } from '../../../log/home-decision.js';
 import type { ServiceState } from '../state/service-state.js';
 
 export type ExecutedRecord = Extract<ReplicaEffect, { kind: 'history' }>;
@@ -51,9 +52,11 @@ export class Recorder {
     const mayHaveFailed = failures > this.#failures;
     this.#failures = failures;
     const keys = distinct(writtenKeys);
+    const decided = decisionIn(body)?.result;
+    const outcome = result ?? decided;
     const error =
-      result?.kind === 'refused'
-        ? result.message
+      outcome?.kind === 'refused'
+        ? outcome.message
         : result === null && mayHaveFailed
           ? (failed.errorOf(body) ?? undefined)
           : undefined;
@@ -68,6 +71,8 @@ export class Recorder {
     } else if (result?.kind === 'value') this.#executions.set(body, { keys, result: result.value });
     else if (this.#secondBodies.has(body))
       this.#executions.set(body, { keys, result: SECOND_BODY });
+    else if (decided?.kind === 'value')
+      this.#executions.set(body, { keys, result: [decided.value] });
     else if (keys.length > 0) this.#executions.set(body, { keys });
   }
 

@@ -22,7 +22,7 @@ import {
 } from '../../../replica/questions.js';
 import type { ReplicaContext } from '../components.js';
 import type { JournalWriter } from '../disk/journal-writer.js';
-import { type Losses, type LossNote, withLosses } from './loss-note.js';
+import { type Losses, type LossNote, warnOfRepeats, withLosses } from './loss-note.js';
 import { LostForced } from './lost-forced.js';
 import { isContested, isDoubted, type RejoinNote } from './rejoin-note.js';
 import type { Parts } from './stored-updates.js';
@@ -144,7 +144,11 @@ export class Resubmission {
     if (tooOld.length + forced.length > 0) await keepUnsettled([...tooOld, ...forced]);
     const lost = unreadable + [...this.#contested.values()].filter((lacked) => !lacked).length;
     const atMs = Math.floor(scheduler.wallMs());
-    await this.#init.losses.store(withLosses(earlierNote, { atMs, lost, historyFromMs }));
+    const doubt = this.#whyDecisionsMayRepeat(lost + tooOld.length);
+    const repeats = doubt === null ? null : warnOfRepeats(this.#context, doubt);
+    await this.#init.losses.store(
+      withLosses(earlierNote, { atMs, lost, historyFromMs, ...repeats }),
+    );
     // A successor's own stored list only repeats what it has already reported.
     if (this.#from !== null || this.#logged > 0)
       sink.say('info', `${this.#logged} updates of the previous identity have been taken over`);
@@ -175,6 +179,16 @@ export class Resubmission {
         'warn',
         `the history of this branch begins ${span(atMs - historyFromMs)} ago, after the backup: only another branch can supply the updates in between`,
       );
+  }
+
+  #whyDecisionsMayRepeat(missing: number): string | null {
+    const from = this.#from;
+    if (missing > 0) return 'some of its updates are missing';
+    if (from?.note.reason === 'rolled-back') return 'it ran on an older copy of its disk';
+    const isAwaited = from !== null && this.#context.state.membership.isAbsent(from.memberId);
+    return this.#logged > 0 && !isAwaited && !this.isRefill
+      ? 'it went on after the office had given it up'
+      : null;
   }
 
   #isLacking(update: InheritedUpdate): boolean {

@@ -9,12 +9,12 @@ import type { Hello } from '../../../wire/messages.js';
 import type { ReplicaComponents } from '../components.js';
 import { readMetadata, writeMetadata } from '../metadata.js';
 import type { DriverPart } from '../parts.js';
-import { MIGRATE } from '../../../wire/forced-migration.js';
+import { isMembersUpdate } from '../../../engine/execution/index.js';
 
 type Init = Pick<ReplicaComponents, 'build' | 'journal' | 'scheduler' | 'sink'>;
 
 /** A body that carries its writes runs no code of the service. */
-const isCall = (body: UpdateBody): boolean => !isRecorded(body) && body.operation !== MIGRATE;
+const isCall = (body: UpdateBody): boolean => !isRecorded(body) && !isMembersUpdate(body.operation);
 
 export class Builds implements DriverPart {
   readonly #init: Init;
