@@ -110,6 +110,7 @@ export class TokenGate implements Transport {
           query,
           headers,
           objection,
+          connection: request.connection,
           accepted,
           readBody,
           body,

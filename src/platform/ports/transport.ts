@@ -90,6 +90,8 @@ export interface HttpRequest {
   readonly readBody: () => Promise<Uint8Array | null>;
   /** The body as it arrives, without a limit. Use either this or `readBody`. */
   readonly body?: AsyncIterable<Uint8Array> | undefined;
+  /** The same object for all requests of one connection. */
+  readonly connection?: object | undefined;
   /** This connection no longer counts as a silent one; false: there is no room for it. */
   readonly accepted: () => boolean;
 }

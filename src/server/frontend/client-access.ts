@@ -1,11 +1,12 @@
 /** The clients that are connected by a socket: who each is, what it may ask, and how often. */
 
-import { HearsayError } from '../../base/errors.js';
+import type { HearsayError } from '../../base/errors.js';
 import type { SessionId } from '../../base/ids.js';
 import { expectOwnSession } from '../../base/session-owner.js';
 import type { Visitor } from '../../platform/ports/visitor.js';
 import type { LinkId } from '../../platform/runtime/links.js';
 import type { ClientToFrontend, Message } from '../../wire/messages.js';
+import { ClientRate } from '../shared/client-rate.js';
 import { objectionToOperator, objectionToReader } from '../shared/operator-guard.js';
 import type { ClientRequest, Sender } from './admission.js';
 import { OwnPages } from './own-pages.js';
@@ -72,7 +73,6 @@ export class ClientAccess {
   delete(link: LinkId): void {
     this.#connections.delete(link);
     this.#greeted.delete(link);
-    this.#rate?.forget(link);
   }
 
   /** The clients that have said hello. */
@@ -114,38 +114,6 @@ export class ClientAccess {
 
   /** Throws HearsayError OVERLOADED above the rate. */
   expectRate(link: LinkId, nowMs: number): void {
-    this.#rate?.take(link, nowMs);
-  }
-}
-
-interface Allowance {
-  left: number;
-  atMs: number;
-}
-
-/** Limits the requests a second of each connection. A burst may be one second's worth. */
-class ClientRate {
-  readonly #perSecond: number;
-  readonly #allowances = new Map<LinkId, Allowance>();
-
-  constructor(perSecond: number) {
-    this.#perSecond = perSecond;
-  }
-
-  /** Throws HearsayError OVERLOADED for one request too many. */
-  take(client: LinkId, nowMs: number): void {
-    const known = this.#allowances.get(client) ?? { left: this.#perSecond, atMs: nowMs };
-    const gained = ((nowMs - known.atMs) * this.#perSecond) / 1000;
-    const left = Math.min(this.#perSecond, known.left + gained);
-    this.#allowances.set(client, { left: left < 1 ? left : left - 1, atMs: nowMs });
-    if (left >= 1) return;
-    // Subtract the rounding error of the added fractions.
-    const waitMs = Math.ceil(((1 - left) * 1000) / this.#perSecond - 1e-6);
-    const message = `more than ${this.#perSecond} requests a second on this connection; try again in ${waitMs} ms`;
-    throw new HearsayError('OVERLOADED', message, { definite: true });
-  }
-
-  forget(client: LinkId): void {
-    this.#allowances.delete(client);
+    this.#rate?.take(this.#connections.get(link), nowMs);
   }
 }

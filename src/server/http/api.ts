@@ -8,6 +8,7 @@ import {
 } from '../../base/operation-description.js';
 import { SQL } from '../../base/sql-query.js';
 import type { HttpAnswer, HttpRequest, HttpService } from '../../platform/ports/transport.js';
+import { ClientRate } from '../shared/client-rate.js';
 import { expectOperator, expectReader } from '../shared/operator-guard.js';
 import {
   argumentsIn,
@@ -56,6 +57,8 @@ const isRoute = (what: string): what is keyof typeof ROUTES => Object.hasOwn(ROU
 type Asked = Pick<HttpCall, 'request' | 'options' | 'user'>;
 
 export interface ApiInit extends CallInit {
+  /** The requests a second of each connection. @default no limit */
+  readonly clientRate?: number | undefined;
   /** Without it, each request goes to the front end at once. */
   readonly waves?: Pick<Waves, 'join'>;
   /** Answers under `/v1/files/`. Returns null if the service has no file column. */
@@ -66,11 +69,13 @@ export class Api implements HttpService {
   readonly path = '/v1';
   readonly #init: ApiInit;
   readonly #calls: Calls;
+  readonly #rate: ClientRate | null;
   readonly #operations: ReadonlyMap<string, OperationDescription>;
 
   constructor(init: ApiInit) {
     this.#init = init;
     this.#calls = new Calls(init);
+    this.#rate = init.clientRate === undefined ? null : new ClientRate(init.clientRate);
     this.#operations = new Map(init.service.operations.map((each) => [each.name, each]));
   }
 
@@ -81,6 +86,7 @@ export class Api implements HttpService {
 
   async answer(request: HttpRequest): Promise<HttpAnswer> {
     try {
+      this.#rate?.take(request.connection, this.#init.scheduler.monotonicMs());
       return await this.#route(request);
     } catch (error) {
       if (!(error instanceof HearsayError)) throw error;

@@ -66,7 +66,7 @@ describe('the HTTP service of a front end', () => {
     scheduler = new VirtualScheduler();
   });
 
-  const apiOf = (service: string, more: Pick<ApiInit, 'waves'> = {}): Api =>
+  const apiOf = (service: string, more: Pick<ApiInit, 'waves' | 'clientRate'> = {}): Api =>
     new Api({
       service: serviceByName(service),
       scheduler,
@@ -84,6 +84,23 @@ describe('the HTTP service of a front end', () => {
     const { body } = await ask(api, '/v1/key');
     return { 'idempotency-key': body.trim() };
   };
+
+  it('limits the rate of each connection, on every route', async () => {
+    const api = apiOf('kv', { clientRate: 2 });
+    const [connection, other] = [{}, {}];
+    const update = { body: { key: 'a', value: 'b' }, connection };
+    expect((await ask(api, '/v1/update/set', update)).status).to.equal(200);
+    expect((await ask(api, '/v1/key', { connection })).status).to.equal(200);
+    for (const answer of [
+      await ask(api, '/v1/update/set', update),
+      await ask(api, '/v1/openapi.json', { connection }),
+    ]) {
+      expect(errorOf(answer)).to.match(/^503 OVERLOADED: more than 2 requests a second/);
+      expect(answer.headers).to.include({ 'Retry-After': '1' });
+    }
+    expect(frontend.asked).to.have.length(1);
+    expect((await ask(api, '/v1/key', { connection: other })).status).to.equal(200);
+  });
 
   it('issues a key that fits into a header, and accepts the key in quotes', async () => {
     const api = apiOf('kv');

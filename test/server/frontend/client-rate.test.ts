@@ -18,6 +18,8 @@ function answer(clients: ClientAccess, link: number, nowMs: number): string | nu
 describe('requests a second of one connection', () => {
   it('are taken up to the bound, and one more is told when to come again', () => {
     const clients = new ClientAccess(10);
+    for (const link of [1, 2])
+      clients.meet(link, { visitor: null, crossOrigin: null, isProxied: false });
     for (let n = 1; n <= 10; n++) expect(answer(clients, 1, 5), `request ${n}`).to.equal(null);
     expect(answer(clients, 1, 5))
       .to.contain('more than 10 requests')

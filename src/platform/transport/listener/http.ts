@@ -188,6 +188,7 @@ export class HttpConnection {
       objection,
       isCrossOrigin: isCrossOrigin(request),
       signal: ended,
+      connection: this,
       accepted: () => this.#deadlines.accept(request),
       readBody: () => readBody(request),
       body: { [Symbol.asyncIterator]: () => this.#chunksOf(request) },
