@@ -6,7 +6,7 @@ import { MemoryDisk, MemoryJournal } from '../../../src/platform/journal/memory-
 
 describe('SnapshotSaver', () => {
   /** A saver over a log that is durable as far as the test says, each record in a group of its own. */
-  async function open(every: number | undefined) {
+  async function open(every: number | undefined, stateBytes = 1) {
     const disk = new MemoryDisk();
     const journal = new MemoryJournal(disk);
     const log = { length: 0, durable: 0, base: 0, bytes: 0 };
@@ -29,7 +29,9 @@ describe('SnapshotSaver', () => {
         const reflected = { length: items, forced: 0 };
         const place = { records: log.base, transitions: 0 };
         held++;
-        const bytes = Object.assign(new Uint8Array([items]), { close: () => void held-- });
+        const bytes = Object.assign(new Uint8Array(stateBytes).fill(items), {
+          close: () => void held--,
+        });
         return { bytes, items, place, reflected };
       },
       onSaved: (reflected) => saved.push(reflected),
@@ -76,6 +78,22 @@ describe('SnapshotSaver', () => {
     await goTo(50_000, 1);
     expect(taken).to.deep.equal([50_000]);
   });
+
+  for (const [megabytes, apart] of [
+    [1, 50_000],
+    [25.6, 100_000],
+    [40, 125_000],
+  ] as const)
+    it(`waits for ${apart} updates after it has saved ${megabytes} MB`, async () => {
+      const { goTo, taken, log, saver } = await open(undefined, megabytes * 1e6);
+      log.length = 1;
+      saver.saveWhenDue(50_000, 1);
+      await goTo(1);
+      await goTo(49_999 + apart, 1, 1);
+      expect(taken).to.have.length(1);
+      await goTo(50_000 + apart, 1, 1);
+      expect(taken).to.have.length(2);
+    });
 
   it('takes one when few updates have filled half of the byte limit', async () => {
     const { goTo, log, taken } = await open(undefined);

@@ -10,8 +10,11 @@ import type { Reflected } from '../../../replica/snapshots.js';
 import type { JournalPlace } from '../../../wire/journal-group.js';
 import type { JournalMarks } from './journal-writer.js';
 
-/** The default number of updates between two snapshots. It bounds the replay after a crash. */
+/** The number of updates between two snapshots of a small state. It bounds the replay after a crash. */
 const SNAPSHOT_EVERY = 50_000;
+
+/** A larger state waits for one update for each so many of its bytes, which keeps the cost of saving in proportion. */
+const SAVED_BYTES_AN_UPDATE = 256;
 
 /** Journal items allowed for each update: a causal update has two or three records, a forced one two items. */
 const ITEMS_AN_UPDATE = 4;
@@ -35,7 +38,7 @@ export interface TakenSnapshot {
 export interface SnapshotSaverInit {
   readonly journal: Journal;
   readonly marks: JournalMarks;
-  /** Updates executed between two snapshots. @default 50,000 */
+  /** Updates executed between two snapshots. @default 50,000, or more for a large state */
   readonly every: number | undefined;
   /** The log must stay within these limits, and only records that a snapshot reflects can be compacted. */
   readonly logLimit: number;
@@ -59,7 +62,6 @@ export interface SnapshotSaverInit {
 
 export class SnapshotSaver {
   readonly #init: SnapshotSaverInit;
-  readonly #every: number;
   #takenAt = 0;
   #takenAtItems = 0;
   #takenAtBytes = 0;
@@ -75,7 +77,6 @@ export class SnapshotSaver {
 
   constructor(init: SnapshotSaverInit) {
     this.#init = init;
-    this.#every = Math.min(init.every ?? SNAPSHOT_EVERY, Math.ceil(init.logLimit / 2));
     this.#place = init.place;
   }
 
@@ -86,7 +87,11 @@ export class SnapshotSaver {
 
   /** Takes a snapshot if enough has happened since the previous one. Both counts run from the start. */
   saveWhenDue(executed: number, items: number): void {
-    const { logBytesLimit, reflectedBytes } = this.#init;
+    const { logLimit, logBytesLimit, reflectedBytes } = this.#init;
+    const every = Math.min(
+      this.#init.every ?? Math.max(SNAPSHOT_EVERY, this.#lastSize / SAVED_BYTES_AN_UPDATE),
+      Math.ceil(logLimit / 2),
+    );
     const bytesApart = Math.min(
       Math.max(BYTES_APART, this.#lastSize),
       logBytesLimit / 2,
@@ -94,8 +99,8 @@ export class SnapshotSaver {
     );
     const isDue =
       reflectedBytes() - this.#takenAtBytes >= bytesApart ||
-      executed - this.#takenAt >= this.#every ||
-      items - this.#takenAtItems >= ITEMS_AN_UPDATE * this.#every ||
+      executed - this.#takenAt >= every ||
+      items - this.#takenAtItems >= ITEMS_AN_UPDATE * every ||
       this.#init.isFull?.() === true;
     this.#isWaiting = this.#unsaved === 0 && isDue && this.#init.mayTake?.() === false;
     if (this.#unsaved === 0 && isDue && !this.#isWaiting) this.#take(executed);
