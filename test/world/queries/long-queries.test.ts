@@ -84,6 +84,18 @@ describe('a long query', () => {
     expect([await world.until(answer), runs.length]).to.deep.equal(['1 fresh', 1]);
   });
 
+  it('may be retried if it has waited for a reader, and then lacks time', async () => {
+    await start({ replicas: 1 });
+    const [bob, cy] = [await clientOf('bob'), await clientOf('cy')];
+    const options = { timeoutMs: 20_000 };
+    const answers = [ann, bob, cy].map((client) => ask('report', 12_000, client, options));
+    const [first, second, third] = (await world.until(Promise.all(answers))).sort();
+    expect([first, second]).to.deep.equal(['0 fresh', '0 fresh']);
+    expect(third).to.match(/^TIMEOUT: .*has waited for a reader/);
+    const retries = [ann, bob, cy].map((client) => () => ask('report', 12_000, client, options));
+    for (const retry of retries) expect(await world.until(retry())).to.equal('0 fresh');
+  });
+
   it('runs at the branch that was asked', async () => {
     await start({ branches: 1 });
     const branch = world.sites.at(-1);

@@ -20,11 +20,15 @@ interface Waiting {
   readonly timer: TimerHandle;
 }
 
+const callerOf = ({ operation, user }: Query): string => `${operation} ${user}`;
+
 export class ReaderLine {
   readonly #context: Pick<ReplicaContext, 'scheduler' | 'loop' | 'links' | 'init'>;
   readonly #waiting = new Set<Waiting>();
   /** How long each repeated query has already waited. */
   readonly #waitedMs = new WeakMap<Query, number>();
+  /** The deadlines of the calls that have found no reader. A declined call returns as a new request, with the rest of its time. */
+  readonly #delayed = new Map<string, number>();
 
   constructor(context: ReplicaContext) {
     this.#context = context;
@@ -37,6 +41,7 @@ export class ReaderLine {
       const error = new HearsayError('OVERLOADED', `${init.name} ${obstacle}; try again in 1 s`);
       links.send(link, declined(query.requestId, error));
     };
+    this.#noteDelayed(query);
     if (this.#waiting.size >= LIMITS.waitingLongQueries) return decline();
     const timer = scheduler.after(
       Math.max(0, PATIENCE_MS - (this.#waitedMs.get(query) ?? 0)),
@@ -47,6 +52,21 @@ export class ReaderLine {
     );
     const waiting: Waiting = { link, query, sinceMs: scheduler.monotonicMs(), timer };
     this.#waiting.add(waiting);
+  }
+
+  #noteDelayed(query: Query): void {
+    const delayed = this.#delayed;
+    delayed.delete(callerOf(query));
+    delayed.set(callerOf(query), this.#context.scheduler.monotonicMs() + query.timeoutMs);
+    const [oldest] = delayed.keys();
+    if (oldest !== undefined && delayed.size > LIMITS.longCalls) delayed.delete(oldest);
+  }
+
+  /** Call this when a query gets its reader. Returns whether the query has spent some of its time on waiting. */
+  leave(query: Query): boolean {
+    const deadlineMs = this.#delayed.get(callerOf(query)) ?? 0;
+    this.#delayed.delete(callerOf(query));
+    return this.#context.scheduler.monotonicMs() < deadlineMs;
   }
 
   onReaderFree(): void {
