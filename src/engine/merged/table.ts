@@ -63,6 +63,8 @@ export class MergedTable implements RowStore {
   /** Creates the table and its indexes. */
   readonly schema: string;
   readonly visibleState: string;
+  /** Follows the table in a statement on a range of keys. SQLite would prefer an index that shares only the key's first column. */
+  readonly byKey: string;
   /** Null if the table has no `removeBy`. */
   readonly prefixTombstones: PrefixTombstones | null;
   readonly prefixLengths: readonly number[];
@@ -100,6 +102,7 @@ export class MergedTable implements RowStore {
     this.additions = additionsOf(description);
     this.schema = schemaOf(description);
     this.visibleState = `SELECT * FROM "${name}" ORDER BY ${listOf(keys)}`;
+    this.byKey = `INDEXED BY "sqlite_autoindex_${name}_1"`;
     this.#where = `WHERE ${keys.map((column) => `"${column}" = ?`).join(' AND ')}`;
     this.#has = `SELECT 1 FROM "${name}" ${this.#where}`;
     const replaced = others.map((column) => `"${column}" = excluded."${column}"`).join(', ');
@@ -276,7 +279,7 @@ export class MergedTable implements RowStore {
       terms.push(`(${listOf(rest)}) ${operator} (${rest.map(() => '?').join(', ')})`);
       params.push(...key.slice(prefix.length));
     }
-    db.run(`DELETE FROM "${this.name}" WHERE ${terms.join(' AND ')}`, params);
+    db.run(`DELETE FROM "${this.name}" ${this.byKey} WHERE ${terms.join(' AND ')}`, params);
   }
 
   /** Separates the counters from a row that a read has returned. */

@@ -8,14 +8,16 @@ const ofChild = (names: readonly string[]): string => names.map((name) => `c.[${
 
 const keyNamesOf = ({ child }: Reference): string[] => child.key.map(({ name }) => name);
 
-function fromOrphans({ child, parent, columns }: Reference): string {
-  // With the index of the reference, a slice of keys would read the whole table. The plus sign prevents that.
-  const filled = columns.map((name) => `+c.[${name}] IS NOT NULL`).join(' AND ');
+function fromOrphans({ child, parent, columns }: Reference, index = ''): string {
+  const filled = columns.map((name) => `c.[${name}] IS NOT NULL`).join(' AND ');
   const joined = columns
     .map((name, at) => `p.[${parent.key[at]?.name}] = c.[${name}]`)
     .join(' AND ');
-  return `FROM [${child.name}] c WHERE ${filled} AND NOT EXISTS (SELECT 1 FROM [${parent.name}] p WHERE ${joined})`;
+  return `FROM [${child.name}] c ${index}WHERE ${filled} AND NOT EXISTS (SELECT 1 FROM [${parent.name}] p WHERE ${joined})`;
 }
+
+const fromOrphansByKey = (reference: Reference): string =>
+  fromOrphans(reference, `${reference.child.byKey} `);
 
 export const orphansSqlOf = (reference: Reference): string => `SELECT * ${fromOrphans(reference)}`;
 
@@ -26,7 +28,7 @@ function keyIs(reference: Reference, operator: string): string {
 }
 
 export const isOrphan = (db: Database, reference: Reference, key: RowKey): boolean =>
-  db.get(`SELECT 1 ${fromOrphans(reference)} ${keyIs(reference, '=')}`, key) !== undefined;
+  db.get(`SELECT 1 ${fromOrphansByKey(reference)} ${keyIs(reference, '=')}`, key) !== undefined;
 
 /** Describes the first orphan and counts the others, or returns null. It reads the whole table at once. */
 export function describeOrphans(db: Database, reference: Reference): string | null {
@@ -52,7 +54,7 @@ export function* countOrphans(db: Database, reference: Reference): Generator<und
     const last: SqlValue[] = Object.values(
       db.get(`${rest} ORDER BY ${keys} LIMIT 1 OFFSET ${SLICE_ROWS}`, after) ?? {},
     );
-    const slice = `SELECT count(*) AS n ${fromOrphans(reference)} ${bound('>', after)} ${bound('<=', last)}`;
+    const slice = `SELECT count(*) AS n ${fromOrphansByKey(reference)} ${bound('>', after)} ${bound('<=', last)}`;
     count += Number(db.get(slice, [...after, ...last])?.['n']);
     if (last.length === 0) return count;
     after = last;

@@ -39,8 +39,10 @@ export function removalsOf(root: MergedTable, rootKey: RowKey, read: ChildReader
     if (isRemoved(child, key.slice(0, shared))) return [];
     const terms = columns.map((name, at) => `"${name}" ${at < key.length ? '= ?' : 'IS NOT NULL'}`);
     const keys = listOf(child.key.map(({ name }) => name));
-    const limit = cascades || touched.has(child) ? '' : ' LIMIT 1';
-    const sql = `SELECT ${keys} FROM "${child.name}" WHERE ${terms.join(' AND ')} ORDER BY ${keys}${limit}`;
+    // Without the plus signs, SQLite would avoid the sort by reading all rows under the key's first column.
+    const order = child.key.map(({ name }) => `+"${name}"`).join(', ');
+    const end = cascades || touched.has(child) ? `ORDER BY ${order}` : 'LIMIT 1';
+    const sql = `SELECT ${keys} FROM "${child.name}" WHERE ${terms.join(' AND ')} ${end}`;
     return read(reference, sql, key).filter((each) => !isRemoved(child, each));
   }
 
