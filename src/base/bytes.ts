@@ -12,11 +12,14 @@ export const UTF8_BYTES_MAX = 3;
 
 /** Shorter texts are not worth the search. */
 const LONG_TEXT = 128;
+/** A longer text counts as wide unseen. It may be a cheap concatenation, which a search would have to copy. */
+const HUGE_TEXT = 2 ** 24;
 
 /** Estimates the memory of a JSON value. */
 export function bytesOf(value: unknown): number {
   if (typeof value === 'string') {
-    const isWide = value.length >= LONG_TEXT && BEYOND_LATIN_1.test(value);
+    const isWide =
+      value.length >= LONG_TEXT && (value.length >= HUGE_TEXT || BEYOND_LATIN_1.test(value));
     return VALUE_BYTES + (isWide ? 2 * value.length : value.length);
   }
   if (typeof value !== 'object' || value === null) return VALUE_BYTES;

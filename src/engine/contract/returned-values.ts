@@ -4,6 +4,7 @@ import { isPlainObject, isPromise } from '../../base/any-realm.js';
 import { assert, InvariantError } from '../../base/assert.js';
 import { HearsayError } from '../../base/errors.js';
 import { failureText } from '../../base/text/failure-text.js';
+import { bytesOf } from '../../base/bytes.js';
 import { LIMITS } from '../../base/limits.js';
 import { placeOf, shortened } from '../../base/text/phrases.js';
 import { isRefusal } from '../../base/refusal.js';
@@ -61,6 +62,9 @@ function withoutUndefined(value: unknown): unknown {
   }
   return copyOf(value, LIMITS.frameNesting);
 }
+
+/** A result that takes this much memory is too long, even if it has only empty objects. */
+const RESULT_BYTES_MAX = 64 * LIMITS.resultLength;
 
 const PLACE_SHOWN = 200;
 
@@ -135,6 +139,11 @@ export function expectResult(
     const error = new InvariantError(`${operation} of ${name} returned a result that is not JSON`);
     throw Object.assign(error, { hint: jsonFaultOf(result, ['result']) });
   }
+  // Encoding such a result could exhaust the memory, in one call that the watchdog cannot stop.
+  assert(
+    bytesOf(result) <= RESULT_BYTES_MAX,
+    `${operation} of ${name} gave a result of far more than ${LIMITS.resultLength} characters, which is the limit`,
+  );
   const { length } = JSON.stringify(result);
   assert(
     length <= LIMITS.resultLength,

@@ -42,14 +42,14 @@ export class QueryReader {
   readonly #service: Service;
   readonly #database: StateDatabase;
   readonly #problems: Pick<ProblemLog, 'tellFault'>;
-  readonly #supervisor: Pick<Supervisor, 'limit'>;
+  readonly #supervisor: Pick<Supervisor, 'limitWithValues'>;
   readonly #bodies: Pick<UpdateBodies, 'argumentsOfCheck' | 'argumentsOf' | 'ownParse'>;
 
   constructor(
     service: Service,
     database: StateDatabase,
     problems: Pick<ProblemLog, 'tellFault'>,
-    supervisor: Pick<Supervisor, 'limit'>,
+    supervisor: Pick<Supervisor, 'limitWithValues'>,
     bodies: Pick<UpdateBodies, 'argumentsOfCheck' | 'argumentsOf' | 'ownParse'>,
     scopeHost?: ScopeHost,
   ) {
@@ -76,7 +76,7 @@ export class QueryReader {
     // The requests for a timestamp are frequent, and need no limit.
     if (query.operation === NOW.name) return { kind: 'value', value: null };
     try {
-      return this.#supervisor.limit(() => this.#read(query));
+      return this.#supervisor.limitWithValues(this.#database, () => this.#read(query));
     } catch (error) {
       if (error instanceof FatalError) throw error;
       if (error instanceof HearsayError) {

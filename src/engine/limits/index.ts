@@ -5,5 +5,5 @@ export { omitNotices } from './long-run-notice.js';
 export { residentOrPeakBytes } from './memory-growth.js';
 export { shieldProcess } from './process-state.js';
 export { SlowOperations } from './slow-operations.js';
-export { type Overrun, type Supervision, Supervisor } from './supervisor.js';
+export { isAboutTime, type Overrun, type Supervision, Supervisor } from './supervisor.js';
 export { threadWatchdog } from './thread-watchdog.js';

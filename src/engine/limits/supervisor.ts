@@ -2,7 +2,7 @@
 
 import { describeBytes } from '../../base/bytes.js';
 import { FatalError, HearsayError, thrownText } from '../../base/errors.js';
-import type { Recovery } from '../../platform/ports/database.js';
+import type { Recovery, StateDatabase } from '../../platform/ports/database.js';
 import type { Excess, Watchdog } from '../../platform/ports/watchdog.js';
 import type { ServiceLimits } from '../../base/service-limits.js';
 import { restoreRealTime } from '../environment/real-time.js';
@@ -21,6 +21,11 @@ export interface Supervision {
   readonly onReady: () => void;
   readonly onFailure: (error: FatalError) => void;
 }
+
+const RAN_LONGER = 'ran longer than';
+
+/** Whether the description of an overrun names time. All other overruns concern memory. */
+export const isAboutTime = (description: string): boolean => description.startsWith(RAN_LONGER);
 
 const UNSUPERVISED: Supervision = { onReady: () => {}, onFailure: () => {} };
 
@@ -102,6 +107,18 @@ export class Supervisor {
     return watchdog === undefined ? work() : watchdog.limit(this.#allowance, work);
   }
 
+  /**
+   * Like `limit`, and also refuses an SQL value that would pass the allowance at once, before the watchdog could notice.
+   * SQLite and JavaScript each hold a copy. A logged update may have built such a value, so its execution must use `limit`.
+   */
+  limitWithValues<Result>(db: StateDatabase, work: () => Result): Result {
+    const { watchdog } = this.#init;
+    const { bytes } = this.#allowance;
+    if (watchdog === undefined || bytes === 0 || db.withValuesUpTo === undefined)
+      return this.limit(work);
+    return db.withValuesUpTo(bytes / 2, () => this.limit(work));
+  }
+
   /** Runs `batch`, and returns null. If service code overruns, the rest of the batch is abandoned. See `Watchdog.supervise`. */
   run(batch: () => void, onEnded?: () => void): Overrun | null {
     return this.#run(batch, true, onEnded);
@@ -155,7 +172,7 @@ export class Supervisor {
   /** Describes an overrun of the current allowance: `ran longer than 2000 ms`. */
   describe(overrun: Overrun): string {
     const { ms, bytes } = this.#allowance;
-    if (overrun === 'time') return `ran longer than ${ms} ms`;
+    if (overrun === 'time') return `${RAN_LONGER} ${ms} ms`;
     if (overrun === 'memory') return `took more than ${describeBytes(bytes)} of memory`;
     if (overrun === 'heap') return 'filled the memory of Node.js (--max-old-space-size)';
     return `ran out of memory or stack (${thrownText(overrun.cause)})`;

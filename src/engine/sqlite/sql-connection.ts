@@ -27,6 +27,8 @@ export interface BareConnection {
   exec(sql: string): unknown;
   create_function(name: string, call: (first: number, second: number) => void): unknown;
   getRowsModified(): number;
+  /** Fails each later statement that builds a longer text or blob. */
+  limitValues(bytes: number): void;
   /** The database as the bytes of an SQLite file. */
   export(): Uint8Array;
   close(): void;

@@ -25,6 +25,9 @@ export const isEngineFailure = (thrown: unknown): boolean =>
 export const isExhaustion = (thrown: unknown): boolean =>
   thrownText(thrown) === 'out of memory' || (isError(thrown) && ENGINE_ERRORS.has(thrown.name));
 
+export const isValueTooLong = (thrown: unknown): boolean =>
+  thrownText(thrown) === 'string or blob too big';
+
 /** As arguments these take 128 KiB of the stack. */
 const STACK_FILLER: readonly number[] = Array.from({ length: 16_384 }, () => 0);
 

@@ -1,5 +1,5 @@
 /**
- * Bounds LIKE and GLOB through SQLite's own structures in the module's memory, because no exported function can.
+ * Bounds LIKE, GLOB and the length of values through SQLite's own structures in the module's memory, because no exported function can.
  * The offsets are those of SQLite 3.54 in 32-bit WebAssembly. sql.js is pinned, and tests cover the offsets.
  */
 
@@ -10,6 +10,8 @@ import { type Memory, type Table, wasm } from './webassembly.js';
 /** Offsets in `sqlite3_context` and `FuncDef`. */
 const CONTEXT_FUNCTION = 4;
 const [FUNCTION_DATA, FUNCTION_CODE, FUNCTION_NAME] = [8, 16, 32];
+
+const OTHER_LAYOUT = 'this version of sql.js has another layout: install the pinned dependencies';
 
 const ENCODER = new TextEncoder();
 
@@ -56,6 +58,23 @@ export function boundPatterns(module: PatternModule): void {
   table.set(index, asWasmFunction(bounded));
 }
 
+/** The defaults of a connection's first three limits: the length of a value, the length of SQL, and the columns. */
+const FIRST_LIMITS = [1_000_000_000, 1_000_000_000, 2000] as const;
+
+/** Returns what `sqlite3_limit` would be for `SQLITE_LIMIT_LENGTH`. The connection must still have its defaults. */
+export function valueLimiterOf(memory: Memory, connection: number): (bytes: number) => void {
+  let words = new Int32Array(memory.buffer);
+  const start = connection / Int32Array.BYTES_PER_ELEMENT;
+  const offset = words
+    .subarray(start, start + 128)
+    .findIndex((_, at) => FIRST_LIMITS.every((limit, next) => words[start + at + next] === limit));
+  assert(offset >= 0, OTHER_LAYOUT);
+  return (bytes) => {
+    if (words.length === 0) words = new Int32Array(memory.buffer);
+    words[start + offset] = Math.min(bytes, FIRST_LIMITS[0]);
+  };
+}
+
 const runsOf = (wildcard: number, pattern: Uint8Array): number =>
   pattern.filter((byte, at) => byte === wildcard && pattern[at - 1] !== wildcard).length;
 
@@ -87,7 +106,7 @@ function positionOf(sought: Uint8Array, heap: Uint8Array, from: number): number 
   const offset = sought.indexOf(greatest);
   for (let at = from; ; at++) {
     at = heap.indexOf(greatest, at + offset) - offset;
-    assert(at >= 0, 'this version of sql.js has another layout: install the pinned dependencies');
+    assert(at >= 0, OTHER_LAYOUT);
     if (sought.every((byte, index) => heap[at + index] === byte)) return at;
   }
 }

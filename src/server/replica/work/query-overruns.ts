@@ -1,6 +1,7 @@
 /** Words the error of a query or check that was stopped, and keeps its caller on probation (rule A25). */
 
 import { HearsayError } from '../../../base/errors.js';
+import { isAboutTime } from '../../../engine/limits/index.js';
 import { SQL, statementMsOf } from '../../../base/sql-query.js';
 import type { QueryCall } from '../../../wire/messages.js';
 import { Probation, retryIn } from '../../shared/probation.js';
@@ -39,7 +40,8 @@ export class QueryOverruns {
     const why = isOnProbation ? ', its limit after a recent overrun,' : '';
     const ownMs = operation === SQL.name ? statementMsOf(args) : undefined;
     const limit = ownMs === undefined ? 'limits.queryMs' : 'its queryMs';
-    const more = fullMs < (ownMs ?? limitsOf(operation).queryMs) ? 'timeoutMs' : limit;
+    const time = fullMs < (ownMs ?? limitsOf(operation).queryMs) ? 'timeoutMs' : limit;
+    const more = isAboutTime(what) ? time : 'limits.queryBytes';
     const remedy = `look for an endless loop, add an index, ask for less at a time, or raise ${more}`;
     const line = `${subject} ${what}${why} and was stopped; ${remedy}`;
     // The log omits the wait, so that repeated lines stay equal.
