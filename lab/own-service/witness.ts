@@ -130,8 +130,9 @@ export class Witness {
       },
       replay: (db, body, writes) =>
         execute(db, body, 'causal', () => recording.replay(db, body, writes)),
-      replayDecision(db, body, decision, logged) {
-        const replay = (): void => recording.replayDecision(db, body, decision, logged);
+      replayDecision(db, body, decision, logged, oldestFailed) {
+        const replay = (): void =>
+          recording.replayDecision(db, body, decision, logged, oldestFailed);
         // A refusal has no writes, so no story needs it.
         if (decision[0].kind === 'refused') replay();
         else execute(db, body, 'forced', replay);

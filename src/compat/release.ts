@@ -12,5 +12,8 @@ export const CLUSTER_VERSIONS = [1, 9] as const;
 /** From this cluster version on, every replica heeds homes (rule Q2). */
 export const HOMES_VERSION = 9;
 
+/** From this cluster version on, a decision may backdate imported rows (rule N21) and abbreviate removals (rule N20). */
+export const SHORT_DECISIONS_VERSION = 9;
+
 export const canRun = ([oldest, newest]: readonly [number, number], version: number): boolean =>
   oldest <= version && version <= newest;

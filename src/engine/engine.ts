@@ -19,6 +19,7 @@ import { type Supervision, Supervisor } from './limits/supervisor.js';
 import type { ScopeHost, ScopeServer } from './scopes/scope-server.js';
 import type { DroppedAfter } from './execution/dropped-writes.js';
 import { type Tried, tryForced } from './execution/try-forced.js';
+import type { DecisionTerms } from './recorded/recording.js';
 import type { Stamp } from '../timestamp/stamp.js';
 
 export interface EngineInit<Db extends StateDatabase> {
@@ -138,6 +139,7 @@ export class Engine<Db extends StateDatabase = StateDatabase> {
     latest: Stamp,
     isTimeUp: () => boolean,
     widerTables: readonly string[] = [],
+    terms: DecisionTerms = {},
   ): Tried[] {
     const { service, database, supervisor } = this;
     const { rounded } = this.#reader;
@@ -150,6 +152,7 @@ export class Engine<Db extends StateDatabase = StateDatabase> {
         bodies: this.bodies,
         problems: this.#problems,
         widerTables,
+        terms,
       },
       bodies,
       latest,

@@ -1,6 +1,8 @@
 /** Letting go of records that all others have and a snapshot holds (A13), and what is answered then. */
 
 import { expect } from 'chai';
+import { IMPORT } from '../../src/base/import-update.js';
+import { importTime } from '../../src/replica/questions.js';
 import { laggards } from '../../src/replica/gossip/compaction.js';
 import { snapshotForJoiner, reflectedBy, snapshotOf } from '../../src/replica/snapshots.js';
 import { isShared } from '../../src/replica/shared-records.js';
@@ -413,6 +415,29 @@ describe('the floor and the horizon (A32)', () => {
     const transitions = [{ entries: [anUpdateEntry(1, { body: body(1) })] }];
     const replica = new TestReplica({ recovered: { transitions } }).peers();
     expect(horizonOf(replica)).to.equal(WALL_MS - 10 * 60_000);
+  });
+
+  it('forgets nothing before an import has executed (N21)', () => {
+    const stamp = { physicalMs: NOW_MS, logical: 0 };
+    const entry = anUpdateEntry(1, { body: body(1, { stamp, operation: IMPORT.name }) });
+    const replica = new TestReplica({ recovered: { transitions: [{ entries: [entry] }] } }).peers();
+    expect(horizonOf(replica)).to.equal(undefined);
+  });
+
+  it("backdates an import only to a time that is above each replica's horizon, and below each floor (N21)", () => {
+    const replica = new TestReplica({}).peers();
+    const timeOf = () => importTime(replica.state, replica.nowMs);
+    clock(replica, NOW_MS);
+    replica.durable();
+    const floorMs = replica.state.forced.log.floorMs;
+    tell(replica, 2, floorMs);
+    expect(timeOf(), 'rm-3 has reported no floor').to.equal(null);
+    tell(replica, 3, floorMs - 6 * 60_000);
+    expect(timeOf(), 'the floor of rm-3 is behind').to.equal(null);
+    tell(replica, 3, floorMs - 60_000);
+    expect(timeOf()).to.equal(floorMs - 5 * 60_000);
+    replica.step({ kind: 'link-down', link: 13 });
+    expect(timeOf(), 'rm-3 is cut off').to.equal(null);
   });
 
   it('forgets nothing until a change of the members is activated', () => {

@@ -52,8 +52,8 @@ export function observeExecutions(
       // The other body may be in this replica's snapshot, so this execution would seem late.
       if (versions.size === 1) report(db, body, stamp);
     },
-    replayDecision(db, body, decision, logged) {
-      recording.replayDecision(db, body, decision, logged);
+    replayDecision(db, body, decision, ...rest) {
+      recording.replayDecision(db, body, decision, ...rest);
       report(db, body, stampOf(body), decision[0]);
     },
   });

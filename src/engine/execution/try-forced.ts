@@ -19,6 +19,7 @@ import type { Supervisor } from '../limits/supervisor.js';
 import { encodeRefusal, withSharedTexts } from '../recorded/decision.js';
 import { expectFitting } from './record-call.js';
 import { type HomeRows, homeRowsOf } from '../recorded/homes.js';
+import type { DecisionTerms } from '../recorded/recording.js';
 import { TrialState, TriedUpdate } from '../recorded/trial-state.js';
 
 export interface TrialInit {
@@ -29,6 +30,7 @@ export interface TrialInit {
   readonly bodies: Pick<UpdateBodies, 'ownParse'>;
   readonly problems: Pick<ProblemLog, 'tellFault'>;
   readonly widerTables: readonly string[];
+  readonly terms: DecisionTerms;
 }
 
 export type Tried = {
@@ -90,7 +92,7 @@ export function tryForced(
   };
   const overrun = supervisor.run(() => {
     assert(database.inTrial !== undefined, 'the database cannot undo a trial');
-    database.inTrial(tryAll);
+    database.inTrial(tryAll, true);
   });
   const stopped = bodies[outcomes.length];
   // If earlier updates may have used up its time, the stopped update begins the next trial.
@@ -136,7 +138,7 @@ function begin(
 }
 
 function tryOne(
-  { widerTables, service, database, supervisor, rounded, problems }: TrialInit,
+  { widerTables, terms, service, database, supervisor, rounded, problems }: TrialInit,
   body: UpdateBody,
   tried: TriedUpdate,
 ): Run {
@@ -144,12 +146,14 @@ function tryOne(
   const { operation, args, trial } = body;
   const { statements } = tried;
   const context = {
-    ...contextOf(body),
     calledAtMs: trial?.calledAtMs,
     widerTables,
+    mayAbbreviate: terms.mayAbbreviate,
+    importMs: terms.importMs,
+    ...contextOf(body),
   };
   try {
-    const decision = supervisor.limit(() =>
+    const decision = supervisor.limitWithValues(database, () =>
       during(context, () =>
         rounded.withoutRounding(() =>
           recording.decide(

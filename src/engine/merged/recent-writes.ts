@@ -79,6 +79,9 @@ const ADVANCE_ONLY_PUT = advanceOnlyPutUnless(NEEDS_MERGE);
 
 const HAS_ANY = `SELECT 1 ${OF_ROW} LIMIT 1`;
 
+export const hasRecentWrites = (db: Database, table: string): boolean =>
+  db.get(`SELECT 1 FROM ${RECENT_WRITES} WHERE table_name = ? LIMIT 1`, [table]) !== undefined;
+
 /** The statements that note a creating ensure, by the number of its columns. */
 const creationInserts: string[] = [];
 

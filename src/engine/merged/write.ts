@@ -20,6 +20,8 @@ type WriteTo<Table, Values> = {
   readonly isCascaded?: boolean;
   /** A move keeps the orphans of its export (rule N21). */
   readonly mayLackParents?: boolean;
+  /** The write time of an imported row, in place of its update's time (rule N21). */
+  readonly oldMs?: number;
 } & (
   | { readonly method: 'put' | 'ensure'; readonly values: Values }
   | { readonly method: 'patch'; readonly changes: Changes }

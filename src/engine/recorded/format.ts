@@ -1,10 +1,11 @@
 /**
  * The text of recorded writes, which is part of an update's digest (docs/internals/protocol.md). It is the JSON of
- * `[version, [method, table, key, values], …]`, and may have a second line with values. Later releases replay old logs,
- * so its meaning must never change.
+ * `[version, [method, table, key, values], …]`, and may have a second line with values. A number among the writes is the
+ * write time of all further writes. Later releases replay old logs, so the text's meaning must never change.
  */
 
 import { isPlainObject } from '../../base/any-realm.js';
+import { describeBytes } from '../../base/bytes.js';
 import { HearsayError } from '../../base/errors.js';
 import { isContainer } from '../../base/json/same-values.js';
 import { orElse } from '../../base/or-else.js';
@@ -22,6 +23,8 @@ export interface LoggedWrite {
   readonly table: string;
   readonly key: readonly SqlValue[];
   readonly values: Readonly<Record<string, SqlValue>>;
+  /** The write time of an imported row, in place of its update's time (rule N21). Such writes come last. */
+  readonly oldMs?: number | undefined;
 }
 
 type Path = readonly (string | number)[];
@@ -33,19 +36,57 @@ const FEW_WRITES = 8;
 /** Stands for the next value of the second line. */
 const NEXT_VALUE: Path = [];
 const PARSED_SHAPES = 64;
+/** Fewer writes fit into an update without abbreviations. */
+const MANY_WRITES = 256;
 
+const isRemoval = ({ method }: LoggedWrite): boolean =>
+  method === 'remove' || method === 'removeAll';
+
+/**
+ * Abbreviates the removals of a cascade as `[distance, shared, …rest]`. Such a removal has the method and the table of the
+ * write that is `distance` places back. Its key begins with `shared` values of the preceding key.
+ */
+function abbreviate(writes: readonly LoggedWrite[]): (SqlValue[] | undefined)[] {
+  const lastPlaces = new Map<string, number>();
+  return writes.map((write, place) => {
+    if (!isRemoval(write)) return undefined;
+    const { method, table, key } = write;
+    const like = lastPlaces.get(`${method} ${table}`);
+    lastPlaces.set(`${method} ${table}`, place);
+    if (like === undefined) return undefined;
+    const preceding = (writes[place - 1] as LoggedWrite).key;
+    let shared = 0;
+    while (shared < key.length && key[shared] === preceding[shared]) shared++;
+    return [place - like, shared, ...key.slice(shared)];
+  });
+}
+
+/** Throws HearsayError TOO_LARGE for values that surely fit into no update. Encoding them could exhaust the memory. */
+export function expectEncodable(bytes: number): void {
+  if (bytes <= 32 * LIMITS.recordedBytes) return;
+  throw new HearsayError(
+    'TOO_LARGE',
+    `the update writes far more than the ${describeBytes(LIMITS.recordedBytes)} that are allowed; write shorter values, or store them as files`,
+  );
+}
+
+/** Only a cluster of version 9 can read abbreviations, and writes with `oldMs`. */
 export function encodeWrites(
   version: number,
   writes: readonly LoggedWrite[],
   args: Arguments,
+  mayAbbreviate = false,
 ): string {
   const hasShape = writes.length <= FEW_WRITES;
   const secondLine: (SqlValue | Path)[] = [];
   let paths: Map<string, Path> | undefined;
-  const shortened = (value: SqlValue): SqlValue | Path =>
-    typeof value === 'string' && value.length >= LONG_TEXT
-      ? ((paths ??= pathsIn(args, [], new Map())).get(value) ?? value)
-      : value;
+  let textLength = 0;
+  const shortened = (value: SqlValue): SqlValue | Path => {
+    if (typeof value !== 'string' || value.length < LONG_TEXT) return value;
+    const path = (paths ??= pathsIn(args, [], new Map())).get(value);
+    if (path === undefined) expectEncodable((textLength += value.length));
+    return path ?? value;
+  };
   const logged = (value: SqlValue): SqlValue | Path => {
     if (!hasShape) return shortened(value);
     const path = argumentWith(value, args);
@@ -53,7 +94,15 @@ export function encodeWrites(
     return path ?? NEXT_VALUE;
   };
   const encoded: unknown[] = [version];
-  for (const { method, table, key, values } of writes) {
+  const abbreviations = mayAbbreviate && writes.length >= MANY_WRITES ? abbreviate(writes) : [];
+  for (let place = 0; place < writes.length; place++) {
+    const { method, table, key, values, oldMs } = writes[place] as LoggedWrite;
+    if (oldMs !== undefined && oldMs !== writes[place - 1]?.oldMs) encoded.push(oldMs);
+    const abbreviation = abbreviations[place];
+    if (abbreviation !== undefined) {
+      encoded.push(abbreviation.map(logged));
+      continue;
+    }
     const fields: Record<string, SqlValue | Path> = {};
     encoded.push([METHODS.indexOf(method), table, key.map(logged), fields]);
     for (const column in values) fields[column] = logged(values[column] as SqlValue);
@@ -97,8 +146,8 @@ export function decodeWrites(text: string, args: Arguments): LoggedWrite[] {
     const logged = Array.isArray(given) && given.length === 0 ? secondLine[next++] : given;
     return (Array.isArray(logged) ? logged.reduce(argumentAt, args) : logged) as SqlValue;
   };
-  return writes.map(({ method, table, key, values }) => {
-    const write = { method, table, key: key.map(valueOf), values: { ...values } };
+  return writes.map(({ method, table, key, values, oldMs }) => {
+    const write = { method, table, key: key.map(valueOf), values: { ...values }, oldMs };
     for (const column in values) write.values[column] = valueOf(values[column]);
     return write;
   });
@@ -120,15 +169,32 @@ function listIn(line: string): unknown[] {
 }
 
 function parse(line: string): LoggedWrite[] {
-  return listIn(line)
-    .slice(1)
-    .map((write: unknown) => {
-      const [index, table, key, values] = (Array.isArray(write) ? write : []) as unknown[];
-      const method = typeof index === 'number' ? METHODS[index] : undefined;
-      if (!method || typeof table !== 'string' || !Array.isArray(key) || !isPlainObject(values))
-        throw malformed();
-      return { method, table, key, values } as LoggedWrite;
-    });
+  const writes: LoggedWrite[] = [];
+  let oldMs: number | undefined;
+  for (const element of listIn(line).slice(1)) {
+    if (typeof element === 'number') {
+      oldMs = element;
+      continue;
+    }
+    const given = (Array.isArray(element) ? element : []) as unknown[];
+    const [index, table, key, values] =
+      typeof given[1] === 'number' ? expanded(given, writes) : given;
+    const method = typeof index === 'number' ? METHODS[index] : undefined;
+    if (!method || typeof table !== 'string' || !Array.isArray(key) || !isPlainObject(values))
+      throw malformed();
+    writes.push({ method, table, key, values, oldMs } as LoggedWrite);
+  }
+  return writes;
+}
+
+function expanded(
+  [distance, shared, ...rest]: readonly unknown[],
+  earlier: readonly LoggedWrite[],
+): unknown[] {
+  const like = typeof distance === 'number' ? earlier[earlier.length - distance] : undefined;
+  if (like === undefined || !isRemoval(like)) throw malformed();
+  const key = [...(earlier.at(-1) as LoggedWrite).key.slice(0, shared as number), ...rest];
+  return [METHODS.indexOf(like.method), like.table, key, {}];
 }
 
 function argumentAt(container: unknown, step: unknown): unknown {

@@ -17,11 +17,12 @@ import type { Database, SqlValue, StateDatabase } from '../../platform/ports/dat
 import type { Update } from '../contract/contract.js';
 import { type Column, columnOf } from '../merged/column.js';
 import { isOfType } from '../merged/column-kinds.js';
+import { OldWrites } from '../merged/old-writes.js';
 import { listOf } from '../merged/stored-layout.js';
 import type { Fields, MergedTable, RowKey } from '../merged/table.js';
 import { TableWriter } from '../merged/table-writer.js';
 import type { MergedTables } from '../merged/tables.js';
-import type { MergedWrite } from '../merged/write.js';
+import { type MergedWrite, widened } from '../merged/write.js';
 import { readNote, writeNote } from '../sql/schema-notes.js';
 
 export const IMPORTS_NOTE = 'hearsay_imports';
@@ -105,6 +106,22 @@ export function runImport(
   });
   for (const write of planned.flat(2)) onWrite(write);
   return { added: planned.map(({ length }) => length), ...(args.done && { done: args.done }) };
+}
+
+/** Gives the new rows that no recent write has met the time `oldMs`, and moves their writes to the end. None may have run yet. */
+export function backdate(db: Database, writes: MergedWrite[], oldMs: number): void {
+  const rows = new OldWrites(db, oldMs);
+  const [recent, old]: [MergedWrite[], MergedWrite[]] = [[], []];
+  for (const write of writes) {
+    const isOld =
+      write.method === 'ensure'
+        ? write.table.isPlainIn?.(db) !== true && rows.isUntouched(widened(db, write))
+        : // The first counts of a row share the key of its `ensure`.
+          write.key === old.at(-1)?.key;
+    if (isOld) old.push(Object.assign(write, { oldMs }));
+    else recent.push(write);
+  }
+  writes.splice(0, writes.length, ...recent, ...old);
 }
 
 const rowsIn = (entry: ImportEntry): readonly unknown[] =>

@@ -2,6 +2,7 @@
 
 export { AS_PARSED, defaultsIn } from './applied-arguments.js';
 export { decodeDecision, encodeRefusal, mergedWritesOf, withSharedTexts } from './decision.js';
+export type { DecisionTerms } from './recording.js';
 export { decodeWrites, recordingVersionIn } from './format.js';
 export { hasBranchDecided, type KeptDecision, keptDecisionOf } from './home-results.js';
 export type { DeclaredHomes } from './homes.js';

@@ -42,7 +42,9 @@ export class TrialState {
     const forced = new ForcedWrites();
     for (const write of writes) {
       if (this.isPlain(write)) writePlainly(this.db, this.#widened(write));
-      else forced.add((at) => mergeWrite(this.db, this.#widened(write), at));
+      else if (write.oldMs === undefined)
+        forced.add((at) => mergeWrite(this.db, this.#widened(write), at));
+      else forced.add(() => writePlainly(this.db, this.#widened(write)));
     }
     if (!forced.isEmpty) forced.run(this.db, stampText(stamp, session, digest));
   }

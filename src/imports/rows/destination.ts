@@ -19,11 +19,20 @@ export interface Destination {
     wish: Readonly<Record<'isDryRun' | 'needsStored', boolean>>,
   ): Promise<void>;
   select(sql: string): Promise<Pick<SqlAnswer, 'rows' | 'truncated'>>;
-  /** Returns how many bytes the state may grow before it reaches its quota. */
-  room(): Promise<{ readonly bytes: number; readonly quotaBytes: number }>;
+  /** Returns how many bytes the state may grow before it reaches its quota, and whether new rows will need no notes (rule N21). */
+  room(): Promise<Room>;
   /** Returns how many rows of each entry were written. */
   send(args: ImportArguments): Promise<readonly number[]>;
 }
+
+interface Room {
+  readonly bytes: number;
+  readonly quotaBytes: number;
+  readonly isBackdated: boolean;
+}
+
+/** The protocol of the first release that backdates imported rows. */
+const BACKDATING_PROTOCOL = 13;
 
 /** Later updates wait longer, so that an import outlasts a failover or a restart. */
 const FIRST_ANSWER_MS = 10_000;
@@ -88,8 +97,17 @@ export function runningCluster(
     select: (sql) => runSql(client, sql),
 
     async room() {
-      const rooms = replicasOf(await client.status()).flatMap(({ quota }) =>
-        quota ? { bytes: quota.bytes - quota.usedBytes, quotaBytes: quota.bytes } : [],
+      const status = await client.status();
+      const isBackdated =
+        status.members.every(
+          (member) =>
+            member.status.value !== 'UNREACHABLE' &&
+            (member.protocol ?? 0) >= BACKDATING_PROTOCOL &&
+            !member.awaited?.length &&
+            !member.clusterVersionHeldBy?.length,
+        ) && (status.branches ?? []).every(({ absentMs }) => absentMs === 0);
+      const rooms = replicasOf(status).flatMap(({ quota }) =>
+        quota ? { bytes: quota.bytes - quota.usedBytes, quotaBytes: quota.bytes, isBackdated } : [],
       );
       return rooms.reduce((least, room) => (room.bytes < least.bytes ? room : least), UNLIMITED);
     },
@@ -99,7 +117,11 @@ export function runningCluster(
   };
 }
 
-const UNLIMITED = { bytes: Number.POSITIVE_INFINITY, quotaBytes: Number.POSITIVE_INFINITY };
+const UNLIMITED: Room = {
+  bytes: Number.POSITIVE_INFINITY,
+  quotaBytes: Number.POSITIVE_INFINITY,
+  isBackdated: true,
+};
 
 /** Initial data have the empty stamp, so every update wins over them. */
 export const initialState = (db: StateDatabase, { recording }: Service): Destination => ({

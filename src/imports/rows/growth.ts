@@ -20,11 +20,12 @@ const SAMPLE_LENGTH = 4_000_000;
 /** As long as the write time of an update, with its session and its digest. */
 const STAMP = 'x'.repeat(72);
 
-/** `plain` has the identities of the tables that need no notes of their writes. */
+/** `plain` has the identities of the tables that need no notes of their writes. With `isBackdated`, no new row needs notes (rule N21). */
 export async function growthBy(
   tables: readonly StagedTable[],
   service: Service,
   plain: readonly string[],
+  isBackdated: boolean,
 ): Promise<number> {
   const db = await openSqlDatabase();
   try {
@@ -43,7 +44,7 @@ export async function growthBy(
         // The sample lacks the rows that change, whose new values may be longer.
         if (row.kind === 'changes') changed += row.length;
         for (const write of writesOf(row)) {
-          if (isPlain) writePlainly(db, write);
+          if (isPlain || (isBackdated && row.kind !== 'changes')) writePlainly(db, write);
           else mergeWrite(db, write, numbered(STAMP, count));
         }
       }

@@ -159,18 +159,18 @@ async function expectRoom(
   tables: readonly StagedTable[],
   service: Service,
 ): Promise<void> {
-  const { bytes, quotaBytes } = await destination.room();
+  const { bytes, quotaBytes, isBackdated } = await destination.room();
   if (!Number.isFinite(bytes)) return;
   const plain = ((await new ClusterRows(destination).note(PLAIN_TABLES_NOTE)) ?? []) as string[];
   const [growth, room] = [
-    await growthBy(tables, service, plain),
+    await growthBy(tables, service, plain, isBackdated),
     Math.max(bytes - SPARED_SHARE * quotaBytes, 0),
   ];
   if (growth <= room) return;
   throw new HearsayError(
     'TOO_LARGE',
     `the rows need about ${describeBytes(Math.ceil(growth))}, but only ${describeBytes(Math.floor(room))} are free below ${100 * (1 - SPARED_SHARE)}% of the quota, so nothing was written: ` +
-      'raise --quota at all replicas, or import a part each day, because a causal table keeps notes of its new values for that long',
+      `raise --quota at all replicas${isBackdated ? '' : ', or import when all replicas run this release and are connected, because each row then needs less room'}`,
   );
 }
 

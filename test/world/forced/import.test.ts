@@ -3,7 +3,9 @@
 import { expect } from 'chai';
 import { z } from 'zod';
 import { IMPORT } from '../../../src/base/import-update.js';
+import { LIMITS } from '../../../src/base/limits.js';
 import type { Client } from '../../../src/client/api.js';
+import { RECENT_WRITES } from '../../../src/engine/merged/recent-writes.js';
 import { defineService } from '../../../src/engine/service/define.js';
 import { between, cut, expectRest, mend } from '../crowd.js';
 import { forSeeds, World } from '../world.js';
@@ -20,6 +22,11 @@ const service = defineService({
   },
   updates: {
     put: { ordering: 'causal', args: z.object(row), apply: (db, args) => db.put('notes', args) },
+    ensure: {
+      ordering: 'causal',
+      args: z.object(row),
+      apply: (db, args) => db.ensure('notes', args),
+    },
   },
 });
 
@@ -77,16 +84,25 @@ describe('an import', function () {
       await world.close();
     }));
 
-  it('keeps the row that a cut-off site has created earlier', async () => {
+  it('leaves no recent writes while all replicas are connected', async () => {
     await begin();
-    const links = between(['rm-3', 'fe-2'], ['rm-1', 'rm-2', 'fe-1']);
-    cut(world, links, null);
-    await world.run(15_000);
-    await world.until((await connect('fe-2')).update('put', { id: 1, text: 'own' }));
-    await world.run(1000);
-    const { result } = await world.until(send(await connect('fe-1'), 1, 2));
-    expect(result).to.deep.equal({ added: [2] });
-    mend(world, links);
-    await expectRows([{ id: 1, text: 'own', views: 3 }, imported(2)]);
+    await world.until(send(await connect('fe-1'), 1, 2));
+    await expectRows([imported(1), imported(2)]);
+    for (const { database } of world.replicas)
+      expect(database?.all(`SELECT 1 FROM ${RECENT_WRITES} WHERE table_name = 'notes'`)).to.eql([]);
   });
+
+  for (const method of ['put', 'ensure'])
+    it(`keeps the row that a cut-off site has created earlier, by ${method}`, async () => {
+      await begin();
+      const links = between(['rm-3', 'fe-2'], ['rm-1', 'rm-2', 'fe-1']);
+      cut(world, links, LIMITS.deadPeerMs);
+      await world.run(15_000);
+      await world.until((await connect('fe-2')).update(method, { id: 1, text: 'own' }));
+      await world.run(1000);
+      const { result } = await world.until(send(await connect('fe-1'), 1, 2));
+      expect(result).to.deep.equal({ added: [2] });
+      mend(world, links);
+      await expectRows([{ id: 1, text: 'own', views: 3 }, imported(2)]);
+    });
 });

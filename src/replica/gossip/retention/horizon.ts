@@ -10,6 +10,7 @@
 import { type Member, replicasIn } from '../../../log/membership.js';
 import { oldestStampMs } from '../../../log/record.js';
 import { isReservedOrigin } from '../../../base/ids.js';
+import { IMPORT } from '../../../base/import-update.js';
 import type { Stamp } from '../../../timestamp/stamp.js';
 import type { Heartbeat } from '../../../wire/messages.js';
 import { disproveTime, provenTime, trustedTime } from './clocks.js';
@@ -139,20 +140,46 @@ export function floorAheadMs(state: GossipState, nowMs: number): number {
   return Math.max(0, state.forced.log.floorMs - newStampMs);
 }
 
-/** Forgets what is older than the floors of all members, unless an absent member may bring older updates. */
-export function forgetOld(turn: Turn): void {
-  const { state, nowMs } = turn;
-  const { compaction, executed, membership, forced } = state;
+/** Returns a time below which the state has every update; 0 if an absent member may bring older updates. */
+function commonFloor(state: GossipState, nowMs: number): number {
+  const { membership } = state;
   const { configuration } = membership;
   // A branch does not know which origins are running, so the members' summaries answer that for it.
   const isSummarised = state.self.branch !== undefined;
-  if ((!isSummarised && hasOpenQuestion(state)) || configuration.absent !== undefined) return;
+  if ((!isSummarised && hasOpenQuestion(state)) || configuration.absent !== undefined) return 0;
   // A primary that has just left may have ordered entries that are not here yet. They precede the activation.
-  if (!membership.isActivated) return;
+  if (!membership.isActivated) return 0;
   const others = isSummarised ? configuration.members : replicasIn(configuration);
-  let floorMs = Math.min(promisedFloor(state), leastFloor(state, others), dueFloor(state, nowMs));
-  for (const { body } of forced.unexecuted.values())
+  return Math.min(promisedFloor(state), leastFloor(state, others), dueFloor(state, nowMs));
+}
+
+/**
+ * Returns a write time for the rows that this primary imports, or null if its state may lack an older write (rule N21). No
+ * replica forgets a later write before it executes the import, because each stays a margin below this primary's floor.
+ */
+export function importTime(state: GossipState, nowMs: number): number | null {
+  const { forced, compaction, membership, peers, self } = state;
+  // The earlier writes of a cut-off site should stay earlier than the import.
+  const isCutOff = ({ name }: Member): boolean =>
+    name !== self.name && peers.get(name)?.link == null;
+  if (replicasIn(membership.configuration).some(isCutOff)) return null;
+  // A repaired floor may lie below what this replica has forgotten.
+  const timeMs = Math.floor(
+    Math.max(forced.log.floorMs - MARGIN_MS / 2, compaction.rememberedFromMs - MARGIN_MS),
+  );
+  return timeMs > 0 && timeMs <= commonFloor(state, nowMs) ? timeMs : null;
+}
+
+/** Forgets what is older than the floors of all members. */
+export function forgetOld(turn: Turn): void {
+  const { state, nowMs } = turn;
+  const { compaction, executed, forced } = state;
+  let floorMs = commonFloor(state, nowMs);
+  for (const { body } of forced.unexecuted.values()) {
+    // Its rows may have a time just above the horizon.
+    if (body.operation === IMPORT.name) return;
     floorMs = Math.min(floorMs, body.stamp.physicalMs);
+  }
   const beforeMs = floorMs - MARGIN_MS;
   if (beforeMs < compaction.horizonMs + STEP_MS) return;
   compaction.horizonMs = beforeMs;
