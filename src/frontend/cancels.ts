@@ -1,7 +1,8 @@
-/** Cancels a query at the slower replicas with the next flush, unless they answer first. */
+/** Cancels a query, or the second copy of a forced update (rule B15), at the slower replicas with the next flush, unless they answer first. */
 
 import { LIMITS } from '../base/limits.js';
-import type { FrontendState, LinkId, PendingQuery } from './state.js';
+import type { Name } from '../base/ids.js';
+import type { FrontendState, LinkId, PendingForced, PendingQuery } from './state.js';
 import { currentId, type Turn } from './turn.js';
 
 export function cancelOutstanding({ state }: Turn, pending: PendingQuery): void {
@@ -9,6 +10,12 @@ export function cancelOutstanding({ state }: Turn, pending: PendingQuery): void 
   const links = new Set<LinkId>();
   for (const { link } of pending.outstanding.values()) links.add(link);
   state.toCancel.set(currentId(pending), links);
+}
+
+export function cancelOtherCopies({ state }: Turn, pending: PendingForced, answering: Name): void {
+  const links = new Set<LinkId>();
+  for (const [name, { link }] of pending.outstanding) if (name !== answering) links.add(link);
+  if (links.size > 0) state.toCancel.set(currentId(pending), links);
 }
 
 export function noLongerToCancel(state: FrontendState, requestId: number, link: LinkId): void {

@@ -10,6 +10,7 @@ import { type Ballot, isSameBallot } from '../../timestamp/ballot.js';
 import type { MissingRange } from '../../timestamp/vector-timestamp.js';
 import { fetchMissing } from '../gossip/fetch.js';
 import { send } from '../gossip/turn.js';
+import { isDecision } from './batches.js';
 import { mayAcknowledge } from './quorum.js';
 import type { OrderPeer, OrderTurn } from './state.js';
 import { commitTo, writeLog } from './write-log.js';
@@ -24,12 +25,24 @@ export function appendEarly(turn: OrderTurn): void {
   for (;;) {
     const entry = early.get(log.op + 1);
     if (entry === undefined || !holdsPast(turn, entry)) break;
-    early.delete(entry.seq);
-    writeLog(turn, { entries: [entry] });
+    const entries = withSameTrial(turn, entry);
+    for (const { seq } of entries) early.delete(seq);
+    writeLog(turn, { entries });
     // The entry carries the primary's commit number from when it was ordered.
     commitTo(turn, entry.committed);
   }
   for (const seq of early.keys()) if (seq <= log.op) early.delete(seq);
+}
+
+/** Adds the waiting decisions of the same trial, which share one transition. */
+function withSameTrial(turn: OrderTurn, first: ForcedEntry): ForcedEntry[] {
+  const entries = [first];
+  while (isDecision(first)) {
+    const next = turn.state.forced.early.get(first.seq + entries.length);
+    if (next?.committed !== first.committed || !isDecision(next) || !holdsPast(turn, next)) break;
+    entries.push(next);
+  }
+  return entries;
 }
 
 /** How long an entry's dependencies are fetched. The primary's next message restarts the fetch. */

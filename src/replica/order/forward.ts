@@ -65,6 +65,14 @@ function patienceFor({ forced }: OrderState, pending: PendingForced, to: OrderPe
   return forced.unexecuted.has(numberOf(pending.body)) ? FORWARD_AGAIN_MS : SECOND_COPY_MS;
 }
 
+/** Returns the primary if this replica is its near backup, whose second copies may wait unopened (rule B15). */
+export function nearPrimaryOf(state: OrderState): Name | null {
+  const { role, primary } = state.forced;
+  const peer = primary === null ? undefined : state.membersAndLearners.get(primary);
+  const isNear = peer?.link != null && !isDistant(peer);
+  return isNear && role === 'backup' && !isBranch(state) ? primary : null;
+}
+
 /** Returns the primary if this replica hears it, else a peer that hears a primary. */
 function wayToPrimary(turn: OrderTurn): Name | null {
   const { state, nowMs } = turn;

@@ -7,6 +7,7 @@ import type { WorldInit } from '../../../lab/sim/world.js';
 import type { Client } from '../../../src/client/api.js';
 import { defineService } from '../../../src/engine/service/define.js';
 import { openSqlDatabase } from '../../../src/engine/sqlite/sql-database.js';
+import { SECOND_COPY_MS } from '../../../src/replica/order/timing.js';
 import type { Message } from '../../../src/wire/messages.js';
 import { expectRest } from '../crowd.js';
 import { World } from '../world.js';
@@ -108,6 +109,29 @@ describe('transactions at replicas that no client reads', function () {
     world.replicas.reduce((sum, { driver }) => sum + (driver?.figures.journalGroups ?? 0), 0);
   const countOf = (kind: Message['kind']) => sent.filter((each) => each.kind === kind).length;
 
+  it('share a trial and its syncs if they wait together, and keep their own results', async () => {
+    await begin();
+    const clients = await Promise.all(
+      [1, 2, 3, 4].map(() => world.client(['fe-1'], { user: 'ann' })),
+    );
+    sent = [];
+    const done = await world.until(Promise.all(clients.map((each) => each.update('book', {}))));
+    expect(new Set(done.map(({ timestamp }) => JSON.stringify(timestamp))).size).to.equal(4);
+    await world.run(1000);
+    const [first] = sent.filter((each) => each.kind === 'prepare' && each.entries.length > 0);
+    expect(first).to.have.property('entries').with.length(4);
+    expect([countOf('update'), countOf('forward')]).to.deep.equal([8, 0]);
+  });
+
+  it("are answered by the second replica if the primary's answer is lost", async () => {
+    await begin();
+    let answers = 0;
+    isLost = (host, { kind }) => host === 'fe-1' && kind === 'forced-answered' && ++answers === 1;
+    sent = [];
+    expect(await msOf(() => book(1))).to.be.within(SECOND_COPY_MS, 300);
+    expect(countOf('forward')).to.equal(0);
+  });
+
   it('cost few messages, syncs and statements', async () => {
     await begin();
     const [times, earlierSyncs] = [150, syncs()];
@@ -130,7 +154,7 @@ describe('transactions at replicas that no client reads', function () {
       statements: Math.round(each(statements)),
     }).to.deep.equal({
       ...{ update: 2, forward: 0, forwarded: 0, prepare: 1.1, 'prepare-ok': 1.1 },
-      ...{ 'get-state': 0, fetch: 0, answers: 2, syncs: 2.1, statements: 20 },
+      ...{ 'get-state': 0, fetch: 0, answers: 1, syncs: 2.1, statements: 19 },
     });
     await expectRest(world, 20_000);
   });
