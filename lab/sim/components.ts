@@ -8,6 +8,7 @@ import { movies } from '../../src/services/movies/movies.js';
 import { openSqlDatabase } from '../../src/engine/sqlite/sql-database.js';
 import { loadSqlJsModule } from '../../src/engine/sqlite/sql-js-module.js';
 import { withMarks } from './clients/marks.js';
+import { withStock } from './imports/stock-service.js';
 import type { PlayComponents, SimulatedService } from './play.js';
 import { withFolders } from './references/folders-service.js';
 import { withRooms } from './rows/rooms-service.js';
@@ -48,7 +49,7 @@ export async function makeComponents(): Promise<PlayComponents> {
 }
 
 const withTransactions = (plain: Service): Service =>
-  withShops(withOffice(withFolders(withTickets(plain))));
+  withShops(withOffice(withFolders(withStock(withTickets(plain)))));
 
 /** Nothing to begin with. */
 const NO_SOURCE: Source = { label: 'nothing', rows: () => [] };

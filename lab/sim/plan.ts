@@ -8,6 +8,7 @@ import type { MemoryNetworkInit } from '../network/memory-transport.js';
 import { FAULT_KINDS, type FaultKind } from './faults.js';
 import { BRANCH_FAULTS } from './faults/branches.js';
 import { leastReplicas } from './faults/fault.js';
+import { crashWithinGroup } from './faults/views.js';
 import { drawSites, type Sites } from './sites.js';
 import { WORKLOADS } from './workloads/all.js';
 import type { ServiceName, Workload } from './workloads/workload.js';
@@ -66,6 +67,8 @@ export interface Plan {
   readonly hasTickets: boolean;
   /** With transactions, further clients fill and remove rows that refer to each other. */
   readonly hasFolders: boolean;
+  /** With transactions, further clients import rows that others edit, and send forced updates in groups. */
+  readonly hasStock: boolean;
   /** Further clients send forced updates that read. */
   readonly hasTransactions: boolean;
   /** With transactions, two devices create scopes, and edit rows that they have only predicted. */
@@ -172,6 +175,7 @@ export function drawPlan(seed: number): Plan {
     // No seed that a test names draws tenants from this stream.
     hasTenants: random.child('tenants-3').chance(1, 6),
     hasFolders: random.child('folders').chance(3, 4),
+    hasStock: random.child('stock').chance(5, 6),
     hasTickets: random.child('tickets').chance(1, 2),
     hasTransactions: random.child('transactions').chance(2, 3),
     hasShops: random.child('shops').chance(3, 4),
@@ -185,7 +189,12 @@ export function drawPlan(seed: number): Plan {
     network: { minDelayMs, maxDelayMs: minDelayMs + random.pick([0, 2, 15]) },
     healsInTwoSteps: replicas >= 3 && random.chance(1, 4),
   };
-  return keepsTwoZones(plan) && geography.chance(1, 2) ? { ...plan, minZones: 2 } : plan;
+  const hasGroups = plan.hasStock && runsTransactions(plan) && replicas > 1;
+  const faults =
+    hasGroups && random.child('groups').chance(2, 3)
+      ? [...plan.faults, crashWithinGroup]
+      : plan.faults;
+  return { ...plan, faults, minZones: keepsTwoZones(plan) && geography.chance(1, 2) ? 2 : 1 };
 }
 
 export const runsBuiltInKv = (plan: Pick<Plan, 'service' | 'hasBuiltInKv'>): boolean =>
@@ -238,7 +247,9 @@ export function describePlan(plan: Plan): string {
       : `, ${plan.devices} devices${away}${plan.hasRestore ? ', a restore' : ''}`;
   const tickets = plan.hasTickets ? ', tickets' : '';
   const folders = plan.hasFolders ? ', folders' : '';
-  const transactions = runsTransactions(plan) ? `, transactions${folders}` : '';
+  const transactions = runsTransactions(plan)
+    ? `, transactions${folders}${plan.hasStock ? ', imports' : ''}`
+    : '';
   const shops = runsShops(plan) ? ', shops' : '';
   const hosts = `${plan.serves ? ' under serve' : ''}${plan.hasPages ? ' on pages' : ''}${plan.hasReaders ? ' with readers' : ''}`;
   return (

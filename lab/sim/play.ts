@@ -21,6 +21,7 @@ import {
   watchLogBytes,
 } from './checks/log-bytes.js';
 import { withLosses } from './checks/losses.js';
+import { observeStock, Stockists } from './imports/stockists.js';
 import { Ledger } from './offline/ledger.js';
 import { OfflineClients } from './offline/offline-clients.js';
 import { drawPlan, type Plan, runsBuiltInKv, runsShops, runsTransactions } from './plan.js';
@@ -125,6 +126,7 @@ class Run {
   #inspector: Inspector | null = null;
   readonly #clerks: Clerks | null;
   readonly #archivists: Archivists | null;
+  readonly #stockists: Stockists | null;
   #rangeWatches: RangeWatches | null = null;
   #offlineExemptions: readonly Exemption[] = [];
   readonly #problems: string[] = [];
@@ -145,7 +147,7 @@ class Run {
     const plain = hasRule ? variants.serviceWithTenants : variants.service;
     this.#bursts = plan.hasBursts && plan.service === 'kv' ? new BurstAudit() : null;
     const oracle = runsTransactions(plan) ? new SerialOracle() : null;
-    const judged = oracle?.observe(plain) ?? plain;
+    const judged = oracle?.observe(observeStock(plain, () => this.#world.features)) ?? plain;
     const observed = this.#bursts?.observe(judged) ?? judged;
     const service = plan.devices > 0 ? this.#ledger.observe(observed) : observed;
     const { seed, members, replicas, frontends, network, snapshotEvery } = plan;
@@ -186,6 +188,8 @@ class Run {
     this.#clerks = oracle && new Clerks(this.#world, oracle, this.#random.child('clerks'));
     this.#archivists =
       oracle && plan.hasFolders ? new Archivists(this.#world, this.#random.child('folders')) : null;
+    this.#stockists =
+      oracle && plan.hasStock ? new Stockists(this.#world, this.#random.child('stock')) : null;
     this.#recorder = new HistoryRecorder(
       plan.service,
       () => this.#world.scheduler.monotonicMs(),
@@ -215,6 +219,7 @@ class Run {
       await this.#finishTickets();
       await this.#finishTransactions();
       await this.#finishFolders();
+      await this.#finishStock();
       await this.#finishFeed();
       if (this.#problems.length === 0) await this.#rowHolders?.leave();
       await this.#finishOffline();
@@ -352,6 +357,12 @@ class Run {
       this.#problems.push(...(await this.#world.until(this.#archivists.finish())));
   }
 
+  async #finishStock(): Promise<void> {
+    if (this.#stockists === null || this.#problems.length > 0) return;
+    if (await this.#world.until(this.#reachesRest()))
+      this.#problems.push(...this.#stockists.finish());
+  }
+
   async #finishFeed(): Promise<void> {
     if (this.#feed === null || this.#scene === null || this.#problems.length > 0) return;
     this.#problems.push(...(await this.#world.until(this.#feed.finish(this.#scene.lostDisks))));
@@ -431,6 +442,7 @@ class Run {
     ];
     if (this.#clerks !== null) load.push(this.#clerks.play(() => this.#isOvertime()));
     if (this.#archivists !== null) load.push(this.#archivists.play(() => this.#isOvertime()));
+    if (this.#stockists !== null) load.push(this.#stockists.play(() => this.#isOvertime()));
     if (this.#feed !== null) load.push(this.#feed.follow(() => this.#isOver()));
     await world.until(Promise.all([...load, this.#strike(scene), this.#watchLogs()]));
   }

@@ -310,6 +310,14 @@ export class World {
     return pair;
   }
 
+  /** Returns the replica that has got or sent a group of forced updates since the last call. */
+  takeGroupHolder(): MemberId | null {
+    const { decisions } = this.#wire;
+    const holder = decisions.lastGroupAt;
+    decisions.lastGroupAt = null;
+    return holder;
+  }
+
   /** Whether this identity was retired while it did not answer. */
   leftUnheard(id: MemberId): boolean {
     return this.#wire.hasLeftUnheard(id);

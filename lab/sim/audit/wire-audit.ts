@@ -15,6 +15,7 @@ import { type Tap, TappedTransport } from '../hosts/tapped-transport.js';
 import { firstViolation } from '../../invariants/book.js';
 import { epochOf, needsClaim } from '../../invariants/epochs.js';
 import { CutCounter } from './cut-counter.js';
+import { DecisionFeatures } from './decision-features.js';
 import { GroupFeatures } from './group-features.js';
 import type { LogAudit } from './log-audit.js';
 
@@ -30,6 +31,7 @@ export class WireAudit {
   /** What was wrong, in words, each once. */
   readonly problems = new Set<string>();
   readonly cuts = new CutCounter();
+  readonly decisions: DecisionFeatures;
   /** The pair of the last update that a replica has acknowledged without executing it (rule A48). */
   lastDeferredAt: readonly string[] | null = null;
   readonly #leftUnheard = new Set<MemberId>();
@@ -43,6 +45,7 @@ export class WireAudit {
 
   constructor(disks: LogAudit, features: Set<string>) {
     this.#groups = new GroupFeatures(features);
+    this.decisions = new DecisionFeatures(features);
     this.#features = features;
     this.#disks = disks;
   }
@@ -75,8 +78,10 @@ export class WireAudit {
     const updates = new Map<number, string[]>();
     const pairs = new Map<number, readonly string[]>();
     const countCuts = this.cuts.listener();
+    const noteDecisions = this.decisions.listener();
     return {
       onReceive: (messages) => {
+        noteDecisions(messages, self?.member);
         for (const message of messages) {
           countCuts(message, false);
           this.#groups.note(message);
@@ -90,6 +95,7 @@ export class WireAudit {
         return true;
       },
       onSend: (messages) => {
+        noteDecisions(messages, self?.member);
         for (const message of messages) {
           countCuts(message, true);
           this.#groups.note(message);

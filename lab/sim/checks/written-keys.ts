@@ -3,6 +3,7 @@
 import type { Change, WrittenKey } from '../../../src/wire/history/change.js';
 import { keysOfWrites, type TableWrite } from '../../check/boards-model.js';
 import { keysInMarks } from '../clients/marks.js';
+import { keysInStock } from '../imports/stock-service.js';
 import { keysInFolders } from '../references/folders-service.js';
 import { keysInRooms } from '../rows/rooms-service.js';
 import { keysInShops } from '../rows/shops-service.js';
@@ -16,6 +17,7 @@ export function keysWrittenBy(change: Change, isRecordedKv: boolean): unknown[] 
     ...keysOfWrites(Number(board), writes as TableWrite[]),
     ...keysInRooms(operation, args),
     ...keysInFolders(change),
+    ...keysInStock(change),
     ...(isRecordedKv ? keysInKv(operation, String(key)) : []),
     ...keysInMarks(operation, String(key)),
     ...keysInOffice(change),

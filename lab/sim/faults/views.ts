@@ -36,6 +36,32 @@ const crashOfPrimary: FaultKind = {
   },
 };
 
+/** Kills the primary while it tries, replicates or answers several forced updates (rule N6). */
+export const crashWithinGroup: FaultKind = {
+  name: 'crash within a group',
+  replicasAtLeast: 2,
+  async strike(scene) {
+    const { world, random } = scene;
+    const host = scene.primaryHost;
+    if (host === undefined) return false;
+    world.takeGroupHolder();
+    const hasGroup = () => world.takeGroupHolder() === host.memberId;
+    // Another fault may keep the groups away.
+    if (!(await scene.waitFor(hasGroup, ACTION_PATIENCE_MS, 1)) || !host.isUp)
+      return crashOfPrimary.strike(scene);
+    if (random.chance(2, 3)) {
+      host.crashAfter(1 + random.below(ACTIONS_MOST / 3));
+      await scene.waitFor(() => !host.isUp, ACTION_PATIENCE_MS, 1);
+    }
+    if (host.isUp) await host.crash();
+    world.features.add('crashes within a group');
+    scene.note(`${host.name}, the primary, died in the middle of a group`);
+    await world.pause(drawMs(random, 0, random.pick([200, 2000])));
+    await scene.bringUp(host);
+    return true;
+  },
+};
+
 const primaryCutOff: FaultKind = {
   name: 'primary cut off',
   replicasAtLeast: 2,
