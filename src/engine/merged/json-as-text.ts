@@ -20,9 +20,8 @@ export class ReadJson {
 
   /** `rows` is the result of a statement that reads `tables`. */
   note(tables: readonly string[], rows: SqlRow | SqlRow[] | undefined): void {
-    const names = tables
-      .flatMap((table) => this.#tables.get(table)?.columns ?? [])
-      .flatMap(({ name, type }) => (type === JSON_TEXT ? name : []));
+    const names: string[] = [];
+    for (const table of tables) names.push(...(this.#tables.get(table)?.jsonColumns ?? []));
     if (names.length === 0) return;
     for (const row of [rows ?? []].flat())
       for (const [column, value] of Object.entries(row))

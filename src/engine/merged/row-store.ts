@@ -29,6 +29,8 @@ export interface RowStore {
   fieldsOf(key: RowKey): Record<string, string | number>;
   has(db: Database, key: RowKey): boolean;
   upsert(db: Database, key: RowKey, values: RowValues): void;
+  /** Does nothing if the row exists. */
+  insert(db: Database, key: RowKey, values: RowValues): void;
   /** Does nothing if the row is missing. */
   set(db: Database, key: RowKey, column: string, value: SqlValue): void;
   /** Sets several columns. Does nothing if the row is missing. */

@@ -6,7 +6,7 @@ import { assert, InvariantError } from '../../base/assert.js';
 import type { Database, SqlValue } from '../../platform/ports/database.js';
 import { show } from '../../base/text/phrases.js';
 import { type Column, columnOf } from './column.js';
-import { type ColumnKind, KINDS } from './column-kinds.js';
+import { type ColumnKind, JSON_TEXT, KINDS } from './column-kinds.js';
 import { listed } from './definition-check.js';
 import type { ColumnDescription, TableDescription } from './description.js';
 import { PrefixTombstones } from './recent-writes.js';
@@ -50,6 +50,7 @@ export class MergedTable implements RowStore {
   readonly key: readonly Column[];
   readonly columns: readonly Column[];
   readonly counters: readonly string[];
+  readonly jsonColumns: readonly string[];
   readonly indexes: readonly (readonly string[])[];
   readonly isForced: boolean;
   readonly unique: readonly (readonly string[])[];
@@ -71,6 +72,7 @@ export class MergedTable implements RowStore {
   readonly #names: Readonly<Record<Use, readonly string[]>>;
   readonly #where: string;
   readonly #upsert: string;
+  readonly #insert: string;
   readonly #has: string;
   /** By their columns. A new text for each run would be hashed to find its prepared statement. */
   readonly #setters = new Map<string, string>();
@@ -91,6 +93,7 @@ export class MergedTable implements RowStore {
     this.key = byKind.key.map(withSchema);
     this.columns = byKind.value.map(withSchema);
     this.counters = namesOf(byKind.counter);
+    this.jsonColumns = namesOf(byKind.value.filter(({ type }) => type === JSON_TEXT));
     this.isForced = description.isForced;
     this.unique = description.unique;
     this.indexes = description.indexes;
@@ -106,8 +109,10 @@ export class MergedTable implements RowStore {
     this.#where = `WHERE ${keys.map((column) => `"${column}" = ?`).join(' AND ')}`;
     this.#has = `SELECT 1 FROM "${name}" ${this.#where}`;
     const replaced = others.map((column) => `"${column}" = excluded."${column}"`).join(', ');
-    this.#upsert = `INSERT INTO "${name}" (${listOf(written)}) VALUES (${written.map(() => '?').join(', ')})
-      ON CONFLICT DO ${replaced === '' ? 'NOTHING' : `UPDATE SET ${replaced}`}`;
+    const onConflict = `INSERT INTO "${name}" (${listOf(written)}) VALUES (${written.map(() => '?').join(', ')})
+      ON CONFLICT DO`;
+    this.#insert = `${onConflict} NOTHING`;
+    this.#upsert = replaced === '' ? this.#insert : `${onConflict} UPDATE SET ${replaced}`;
   }
 
   /** Returns the `layout` of a version that has lacked some of the `additions`. */
@@ -205,6 +210,10 @@ export class MergedTable implements RowStore {
 
   upsert(db: Database, key: RowKey, values: readonly SqlValue[]): void {
     db.run(this.#upsert, [...key, ...values]);
+  }
+
+  insert(db: Database, key: RowKey, values: readonly SqlValue[]): void {
+    db.run(this.#insert, [...key, ...values]);
   }
 
   set(db: Database, key: RowKey, column: string, value: SqlValue): void {

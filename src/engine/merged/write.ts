@@ -65,9 +65,9 @@ export function writePlainly(db: Database, write: StoreWrite, isMeasuring = fals
   const { table, key } = write;
   switch (write.method) {
     case 'put':
+      return table.upsert(db, key, write.values);
     case 'ensure':
-      if (write.method === 'put' || !table.has(db, key)) table.upsert(db, key, write.values);
-      return;
+      return table.insert(db, key, write.values);
     case 'patch':
       return table.patch(db, key, write.changes);
     case 'add':

@@ -59,6 +59,10 @@ export class WideTable implements RowStore {
     return this.#own?.has(db, key) ?? this.#rows(db).get(key) !== undefined;
   }
 
+  insert(db: Database, key: RowKey, values: RowValues): void {
+    if (!this.has(db, key)) this.upsert(db, key, values);
+  }
+
   upsert(db: Database, key: RowKey, values: RowValues): void {
     const declared = this.#own?.columns.length ?? 0;
     this.#own?.upsert(db, key, values.slice(0, declared) as SqlValue[]);

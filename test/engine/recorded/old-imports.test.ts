@@ -8,6 +8,8 @@ import { IMPORT } from '../../../src/base/import-update.js';
 import { Engine } from '../../../src/engine/engine.js';
 import { recordCall } from '../../../src/engine/execution/record-call.js';
 import { RECENT_WRITES } from '../../../src/engine/merged/recent-writes.js';
+import { IMPORTS_NOTE } from '../../../src/engine/recorded/import-update.js';
+import { readNote } from '../../../src/engine/sql/schema-notes.js';
 import { defineService } from '../../../src/engine/service/define.js';
 import { openSqlDatabase, type SqlDatabase } from '../../../src/engine/sqlite/sql-database.js';
 import type { UpdateBody } from '../../../src/log/record.js';
@@ -75,7 +77,10 @@ describe('an imported row', () => {
 
   function decided(primary: Engine, importMs: number | undefined): UpdateBody {
     const rows = [0, 1, 2].map((item) => ({ shelf: 1, item, label: 'imported', pieces: 5 }));
-    const body = bodyFrom(callAt(NOW_MS, IMPORT.name), { tables: [{ name: 'stock', rows }] });
+    const body = bodyFrom(callAt(NOW_MS, IMPORT.name), {
+      tables: [{ name: 'stock', rows }],
+      done: { stock: 3 },
+    });
     const call = { ...body, trial: { isAfterRead: true } };
     const latest = { physicalMs: NOW_MS - 1, logical: 0 };
     const [tried] = primary.tryForced([call], latest, () => false, [], { importMs });
@@ -92,6 +97,15 @@ describe('an imported row', () => {
     recent.applyForced(decided(recent, undefined));
     expect(rowsAt(old)).to.have.length(3).and.to.deep.equal(rowsAt(recent));
     expect([entriesAt(old), entriesAt(recent)]).to.deep.equal([0, 13]);
+  });
+
+  it('is neither written nor counted as done when the quota measures its update', () => {
+    const [primary] = newEngines();
+    const imported = decided(primary, IMPORT_MS);
+    expect(primary.growthBy(imported).rows).to.be.at.least(3);
+    expect([rowsAt(primary), readNote(primary.database, IMPORTS_NOTE)]).to.deep.equal([[], null]);
+    primary.applyForced(imported);
+    expect(readNote(primary.database, IMPORTS_NOTE)).to.deep.equal({ stock: 3 });
   });
 
   it('keeps its recent writes for the retry of an older failed update', () => {
