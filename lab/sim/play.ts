@@ -359,6 +359,8 @@ class Run {
 
   async #finishStock(): Promise<void> {
     if (this.#stockists === null || this.#problems.length > 0) return;
+    await this.#world.until(this.#awaitLateBreaks());
+    await this.#world.until(this.#stockists.playAtRest());
     if (await this.#world.until(this.#reachesRest()))
       this.#problems.push(...this.#stockists.finish());
   }

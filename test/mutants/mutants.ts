@@ -7,6 +7,7 @@ import { BRANCH_RIGHTS_MUTANTS } from './branch-rights-mutants.js';
 import { BURST_MUTANTS } from './burst-mutants.js';
 import { GROUP_MUTANTS } from './group-mutants.js';
 import { CHECKPOINT_MUTANTS } from './checkpoint-mutants.js';
+import { DECISION_MUTANTS } from './decision-mutants.js';
 import { DEVICE_MUTANTS } from './device-mutants.js';
 import { DIFFERENCE_MUTANTS } from './difference-mutants.js';
 import { REJOIN_MUTANTS } from './rejoin-mutants.js';
@@ -41,6 +42,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...THIN_LINK_MUTANTS,
   ...FORCED_MUTANTS,
   ...FORCED_REQUEST_MUTANTS,
+  ...DECISION_MUTANTS,
   ...MEMBERSHIP_MUTANTS,
   ...ABSENCE_MUTANTS,
   ...BRANCH_MUTANTS,

@@ -191,7 +191,8 @@ export const RECORDING_MUTANTS: readonly Mutant[] = [
     about: 'an entry does not depend on the causal updates that its trial has read',
     wrappers: [
       wrap<typeof order>('src/replica/order/order.ts', {
-        order: (real) => (turn, pending, decision) => real(turn, pending, decision),
+        order: (real) => (turn, pending, tried) =>
+          real(turn, pending, tried && { ...tried, dependsOnState: false }),
       }),
     ],
     test: TRANSACTIONS,

@@ -87,6 +87,21 @@ export class Stockists {
     ]);
   }
 
+  /** The cluster must be at rest, so each update of a group gets its answer. */
+  async playAtRest(): Promise<void> {
+    const world = this.#world;
+    const options = { user: '1', pipeline: true };
+    const { client } = world.newClient(
+      [this.#random.pick(world.officeFrontends)],
+      options,
+      'last-counter',
+    );
+    for (const error of await this.#tallyTogether(client))
+      if (error !== null && error.code !== 'REFUSED')
+        this.#report(`a tally at rest met ${error.code}: ${error.message}`);
+    await client.close();
+  }
+
   /** Returns the broken promises. All replicas must have the same updates. */
   finish(): readonly string[] {
     for (const { name, database } of this.#world.sites) {
@@ -144,15 +159,16 @@ export class Stockists {
     this.#hasDroppedBin = !(ending instanceof HearsayError);
   }
 
-  async #tallyTogether(client: Client): Promise<void> {
-    const tallyOne = async (): Promise<void> => {
+  #tallyTogether(client: Client): Promise<(HearsayError | null)[]> {
+    const tallyOne = async (): Promise<HearsayError | null> => {
       const tally = `tally-${++this.#tallies}`;
       const args = { tally, isDeclined: this.#random.chance(1, 8) };
       const ending = await client.update('tally', args).catch(asError);
       if (!(ending instanceof HearsayError)) this.#ranks.set(tally, ending.result as number);
       else if (ending.definite) this.#ranks.set(tally, null);
+      return ending instanceof HearsayError ? ending : null;
     };
-    await Promise.all(Array.from({ length: 2 + this.#random.below(GROUP_MOST - 1) }, tallyOne));
+    return Promise.all(Array.from({ length: 2 + this.#random.below(GROUP_MOST - 1) }, tallyOne));
   }
 
   #expectImported(replica: string, db: Database): void {
