@@ -149,7 +149,7 @@ describe('a program that embeds hearsay', () => {
         import { AsyncResource } from 'node:async_hooks';
         let [runs, endlessRun] = [0, 0];
         const apply = AsyncResource.bind(() => { if (++runs === endlessRun) for (;;); });
-        const service = serviceWith({ apply, limits: { applyMs: 1000 } });
+        const service = serviceWith({ apply, logs: 'call', limits: { applyMs: 1000 } });
         const cluster = await startCluster({ service, replicas: 1, dataDir: ${JSON.stringify(dataDir)} });
         const client = await connect(cluster.frontends, { timeoutMs: 60_000 });
         await client.update('open', {});

@@ -51,7 +51,7 @@ export class RawPeer {
   /** Connects and makes it a WebSocket; what was received begins after the handshake. */
   static async upgrade(address: string): Promise<RawPeer> {
     const peer = await RawPeer.connect(address);
-    peer.socket.write(upgradeRequest());
+    peer.socket.write(upgradeRequest(address));
     await eventually(() => peer.received.includes('\r\n\r\n'), 'the handshake is answered');
     if (!peer.text.startsWith('HTTP/1.1 101 ')) throw new Error(`no upgrade: ${peer.text}`);
     peer.received = peer.received.subarray(peer.received.indexOf('\r\n\r\n') + 4);
@@ -76,10 +76,10 @@ export class RawPeer {
   }
 }
 
-export function upgradeRequest(): string {
+export function upgradeRequest(host = 'test'): string {
   return [
     'GET / HTTP/1.1',
-    'Host: test',
+    `Host: ${host}`,
     'Upgrade: websocket',
     'Connection: Upgrade',
     `Sec-WebSocket-Key: ${randomBytes(16).toString('base64')}`,

@@ -111,8 +111,8 @@ describe('a service of one’s own', () => {
     ],
     'made by another version': [
       `import { tickets } from '${FILE}';
-       export default { ...tickets, hashing: undefined };`,
-      /was made by another version of hearsay: run "npm install /,
+       export default { ...tickets, release: '0.7.0' };`,
+      /imports hearsay 0\.7\.0, .* install the same release/,
     ],
     'that throws': [
       "\nthrow new Error('no luck');",
