@@ -162,6 +162,7 @@ describe('a release that could lose values', function () {
       cut(world, links, null);
       await members.release('rm-3', LATER);
       await members.put('rm-3', 'rows', { id: 1, stock: 1, note: 'nuts' });
+      await world.run(60_000);
       await members.put('rm-1', 'rows', { id: 1, stock: 2 });
       mend(world, links);
       await world.run(10_000);

@@ -12,6 +12,8 @@ import type { DriverPart } from '../parts.js';
 import type { PeerVersions } from '../peer-versions.js';
 
 const SINCE_PROTOCOL = 13;
+/** Clients retry at other front ends when a cut begins. Another form of their puts would then make second bodies (rule N3). */
+const MINORITY_MS = 60_000;
 
 export class WiderTables implements DriverPart {
   /** The identities of the tables that are wider than in this replica's build. */
@@ -22,6 +24,7 @@ export class WiderTables implements DriverPart {
   readonly #columns = new Map<string, Set<string>>();
   readonly #seen = new WeakSet<WriteLayout>();
   readonly #sent = new Map<LinkId, string>();
+  #inMinoritySinceMs: number | null = null;
 
   constructor(context: ReplicaContext, peers: PeerVersions) {
     this.#context = context;
@@ -64,8 +67,11 @@ export class WiderTables implements DriverPart {
         ({ link }) => link === null || link === ended,
       );
     const { configuration } = state.membership;
-    const silent = silentIn({ state, nowMs: loop.nowMs() }, configuration);
-    return configuration.members.length - silent.length < majorityIn(configuration);
+    const nowMs = loop.nowMs();
+    const heard = configuration.members.length - silentIn({ state, nowMs }, configuration).length;
+    this.#inMinoritySinceMs =
+      heard >= majorityIn(configuration) ? null : (this.#inMinoritySinceMs ?? nowMs);
+    return nowMs - (this.#inMinoritySinceMs ?? nowMs) >= MINORITY_MS;
   }
 
   #learn(): void {
