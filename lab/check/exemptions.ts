@@ -13,6 +13,8 @@ export const EXEMPTIONS = {
     'If a replica is retired while it does not answer, the updates that only it holds are missing until it returns.',
   'declared lost':
     '`retire --force` and `recover --force` lose the updates that only the replicas declared lost hold.',
+  'doubted home':
+    'If a shop runs on an old or damaged disk without its link, the numbers of its home can repeat.',
   'broken connection':
     "If its connection breaks before the answer, an update may lose to one that was acknowledged up to 1 s earlier, plus any error of the members' clocks.",
   'skewed clocks': "Across front ends, this holds as far as the members' clocks agree.",

@@ -16,6 +16,11 @@ export const simCommand = command({
       'number of seeds to run, starting at --seed',
       wholeNumber(1, 10_000_000),
     ).default(1),
+    only: flag(
+      '--only KIND',
+      'count and run only the seeds that have this',
+      oneOf(['homes', 'branches', 'imports']),
+    ).default(null),
     hasKey: toggle('--key', 'use a cluster key also in seeds without branches'),
     jobs: flag(
       '--jobs N',

@@ -14,6 +14,7 @@ import { withFolders } from './references/folders-service.js';
 import { withRooms } from './rows/rooms-service.js';
 import { withShops } from './rows/shops-service.js';
 import { withTenants } from './clients/tenants.js';
+import { withTills } from './homes/till-service.js';
 import { withTickets } from './tickets/tickets-service.js';
 import { withOffice } from './transactions/office-service.js';
 import { service as boards } from './workloads/boards-service.js';
@@ -54,7 +55,12 @@ const withTransactions = (plain: Service): Service =>
 /** Nothing to begin with. */
 const NO_SOURCE: Source = { label: 'nothing', rows: () => [] };
 
-async function simulated(plain: Service, source: Source, next = plain): Promise<SimulatedService> {
+async function simulated(
+  first: Service,
+  source: Source,
+  second = first,
+): Promise<SimulatedService> {
+  const [plain, next] = [withTills(first, false), withTills(second, true)];
   const service = withMarks(plain, next);
   const database = await openSqlDatabase();
   service.createTables(database);

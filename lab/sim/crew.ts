@@ -4,7 +4,8 @@ import { Worker } from 'node:worker_threads';
 import type { SeedResult } from './summary.js';
 
 export interface CrewInit {
-  readonly from: number;
+  /** Returns the next seed to play. */
+  readonly nextSeed: () => number;
   readonly seeds: number;
   readonly hasKey: boolean;
   readonly jobs: number;
@@ -13,8 +14,14 @@ export interface CrewInit {
 }
 
 /** Resolves when all seeds that were handed out have been played. Rejects when a thread breaks down. */
-export async function playAll({ from, seeds, hasKey, jobs, onResult }: CrewInit): Promise<void> {
-  let next = from;
+export async function playAll({
+  nextSeed,
+  seeds,
+  hasKey,
+  jobs,
+  onResult,
+}: CrewInit): Promise<void> {
+  let left = seeds;
   let goesOn = true;
   const work = (): Promise<void> =>
     new Promise((resolve, reject) => {
@@ -23,11 +30,12 @@ export async function playAll({ from, seeds, hasKey, jobs, onResult }: CrewInit)
       });
       let playing = 0;
       const handOut = (): void => {
-        if (!goesOn || next >= from + seeds) {
+        if (!goesOn || left === 0) {
           void worker.terminate().then(() => resolve());
           return;
         }
-        playing = next++;
+        left--;
+        playing = nextSeed();
         worker.postMessage(playing);
       };
       worker.on('message', (result: SeedResult) => {

@@ -73,6 +73,8 @@ export interface Plan {
   readonly hasTransactions: boolean;
   /** With transactions, two devices create scopes, and edit rows that they have only predicted. */
   readonly hasShops: boolean;
+  /** Further clients send forced updates with a home. Branches decide those in the seeds that have any. */
+  readonly hasHomes: boolean;
   /** Devices with an offline store. If there is one, two clients also send prepared updates. */
   readonly devices: number;
   /** A further device holds the rows of a scope. Only the boards have one. */
@@ -179,6 +181,7 @@ export function drawPlan(seed: number): Plan {
     hasTickets: random.child('tickets').chance(1, 2),
     hasTransactions: random.child('transactions').chance(2, 3),
     hasShops: random.child('shops').chance(3, 4),
+    hasHomes: branches > 0 || random.child('homes').chance(7, 8),
     devices,
     hasRows: service === 'boards' && random.child('rows').chance(2, 3),
     awayDays:
@@ -255,7 +258,7 @@ export function describePlan(plan: Plan): string {
   return (
     `${replicas} replicas (${members})${sites}${branches}, ${frontends} front ends${zones}, ${clients} clients of ${runsBuiltInKv(plan) ? 'the built-in kv' : service}${values}: ` +
     `${workloads.map(({ name }) => name).join(', ')}${plan.hasWatches ? ', watches' : ''}` +
-    `${plan.hasBursts ? ', bursts' : ''}${plan.hasConsumer ? ', a consumer' : ''}${plan.hasTenants ? ', claims' : ''}${tickets}${transactions}${shops}${devices}${plan.hasRows ? ', rows' : ''}; faults: ` +
+    `${plan.hasBursts ? ', bursts' : ''}${plan.hasConsumer ? ', a consumer' : ''}${plan.hasTenants ? ', claims' : ''}${tickets}${transactions}${shops}${plan.hasHomes ? ', homes' : ''}${devices}${plan.hasRows ? ', rows' : ''}; faults: ` +
     `${faults.map(({ name }) => name).join(', ')} (${plan.faultsAtOnce} at once, every ` +
     `${plan.calmMs} ms at most) for ${plan.loadMs} ms${hosts}`
   );

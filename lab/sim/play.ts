@@ -36,6 +36,8 @@ import { RowHolders } from './rows/row-holders.js';
 import { Shopkeepers } from './rows/shopkeepers.js';
 import { Archivists } from './references/archivists.js';
 import { Tenants } from './clients/tenants.js';
+import { Cashiers } from './homes/cashiers.js';
+import { HomeOracle } from './homes/home-oracle.js';
 import { Inspector } from './tickets/inspector.js';
 import { Clerks } from './transactions/clerks.js';
 import { SerialOracle } from './transactions/serial-oracle.js';
@@ -76,7 +78,7 @@ export interface PlayOptions {
   readonly trace: boolean;
   /** Replicas and front ends have a cluster key. @default false */
   readonly hasKey?: boolean;
-  /** Replaces parts of the seed's plan, to force a setup. */
+  /** Replaces parts of the seed's plan, to force a setup. Such a setup has homes only if it asks for them. */
   readonly plan?: Partial<Plan>;
 }
 
@@ -104,7 +106,7 @@ export async function playSeed(
   components: PlayComponents,
   options: PlayOptions,
 ): Promise<PlayReport> {
-  const plan = { ...drawPlan(seed), ...options.plan };
+  const plan = { ...drawPlan(seed), ...(options.plan && { hasHomes: false, ...options.plan }) };
   return new Run(plan, components, await components.loadDeviceSqlite(), options).play();
 }
 
@@ -127,6 +129,8 @@ class Run {
   readonly #clerks: Clerks | null;
   readonly #archivists: Archivists | null;
   readonly #stockists: Stockists | null;
+  readonly #cashiers: Cashiers | null;
+  #homeExemptions: readonly Exemption[] = [];
   #rangeWatches: RangeWatches | null = null;
   #offlineExemptions: readonly Exemption[] = [];
   readonly #problems: string[] = [];
@@ -149,7 +153,9 @@ class Run {
     const oracle = runsTransactions(plan) ? new SerialOracle() : null;
     const judged = oracle?.observe(observeStock(plain, () => this.#world.features)) ?? plain;
     const observed = this.#bursts?.observe(judged) ?? judged;
-    const service = plan.devices > 0 ? this.#ledger.observe(observed) : observed;
+    const homes = plan.hasHomes ? new HomeOracle() : null;
+    const audited = homes?.observe(observed) ?? observed;
+    const service = plan.devices > 0 ? this.#ledger.observe(audited) : audited;
     const { seed, members, replicas, frontends, network, snapshotEvery } = plan;
     const { gossipIntervalMs, logLimit, sites, minZones } = plan;
     const tuning = {
@@ -195,6 +201,7 @@ class Run {
       () => this.#world.scheduler.monotonicMs(),
       trace ? (what, session) => this.#world.note(what, session) : null,
     );
+    this.#cashiers = homes && new Cashiers(this.#world, homes, this.#random.child('cashiers'));
     this.#recorder.clockSkewMs = () => this.#world.clockSkewMs;
     const plays = plan.workloads.map((workload) => workload.begin(this.#random));
     // These steps must succeed in a healthy cluster. A burst may contain an invalid update.
@@ -213,6 +220,7 @@ class Run {
       await this.#sufferFaults(await world.client(world.officeFrontends));
       await world.until(this.#heal());
       await this.#finishShops();
+      await this.#finishHomes();
       await this.#finishWatches(watches);
       await this.#finishRangeWatches();
       await this.#finishTenants();
@@ -243,7 +251,7 @@ class Run {
       convergenceMs: this.#convergenceMs,
       problems: this.#problems,
       offline: this.#ledger.counts,
-      offlineExemptions: this.#offlineExemptions,
+      offlineExemptions: [...this.#offlineExemptions, ...this.#homeExemptions],
     });
     await world.close();
     return report;
@@ -417,6 +425,23 @@ class Run {
       this.#problems.push(...this.#shopkeepers.judge(this.#scene.lostDisks));
   }
 
+  async #playHomes(): Promise<void> {
+    await this.#cashiers?.play(
+      () => this.#isOvertime(),
+      () => this.#isOver(),
+    );
+  }
+
+  async #finishHomes(): Promise<void> {
+    if (this.#cashiers === null || this.#scene === null || this.#problems.length > 0) return;
+    await this.#world.until(this.#awaitLateBreaks());
+    await this.#world.until(this.#cashiers.playAtRest());
+    if (!(await this.#world.until(this.#reachesRest()))) return;
+    const { problems, exemptions } = this.#cashiers.finish(this.#scene);
+    this.#problems.push(...problems);
+    this.#homeExemptions = exemptions;
+  }
+
   /** Clients play and faults strike. */
   async #sufferFaults(operator: Client): Promise<void> {
     const world = this.#world;
@@ -438,6 +463,7 @@ class Run {
       this.#playOffline(),
       this.#playRows(),
       this.#playShops(),
+      this.#playHomes(),
       this.#playTenants(),
       this.#playTickets(),
       this.#playRangeWatches(),

@@ -10,13 +10,31 @@ import { createFormatter, type EventFormat } from '../../src/platform/observe/fo
 import { makeComponents } from './components.js';
 import { playAll } from './crew.js';
 import type { PlayReport } from './checks/judge.js';
-import { describePlan } from './plan.js';
+import { describePlan, drawPlan, type Plan, runsTransactions } from './plan.js';
 import { playSeed } from './play.js';
 import { resultOf, type SeedResult, Summary } from './summary.js';
+
+/** A seed of each kind has homes. */
+const KINDS = {
+  homes: (plan: Plan) => plan.hasHomes,
+  branches: (plan: Plan) => plan.branches > 0,
+  imports: (plan: Plan) => plan.hasHomes && plan.hasStock && runsTransactions(plan),
+};
+
+function seedsOf({ from, only }: SimCommand): () => number {
+  const isSkipped = (seed: number): boolean => only !== null && !KINDS[only](drawPlan(seed));
+  let next = from;
+  return () => {
+    while (isSkipped(next)) next++;
+    return next++;
+  };
+}
 
 export interface SimCommand {
   readonly from: number;
   readonly seeds: number;
+  /** Skips the seeds whose plans lack this. */
+  readonly only: keyof typeof KINDS | null;
   /** Replicas and front ends have a cluster key: the way in is another one. */
   readonly hasKey: boolean;
   /** Threads; null: one a processor. */
@@ -48,7 +66,8 @@ export async function runSim(command: SimCommand, output: SimOutput): Promise<nu
 async function playOne(command: SimCommand, { stdout, stderr }: SimOutput): Promise<number> {
   // A story is the same on any machine; times in it are shown as local ones elsewhere.
   process.env['TZ'] = 'UTC';
-  const { from, hasKey, trace, history, json } = command;
+  const { hasKey, trace, history, json } = command;
+  const from = seedsOf(command)();
   const options = { trace: trace !== null, hasKey };
   const report = await playSeed(from, await makeComponents(), options);
   const result = resultOf(report);
@@ -98,7 +117,7 @@ async function playMany(command: SimCommand, output: SimOutput): Promise<number>
     return keepGoing || result.problems.length === 0;
   };
   const jobs = command.jobs ?? availableParallelism();
-  await playAll({ from, seeds, hasKey, jobs, onResult });
+  await playAll({ nextSeed: seedsOf(command), seeds, hasKey, jobs, onResult });
   summary.failed.sort((one, other) => one.seed - other.seed);
   const seconds = ((nowMs() - beganMs) / 1000).toFixed(1);
   if (json) stdout.write(`${asJson(summary)}\n`);

@@ -58,6 +58,8 @@ export class SimulatedScene implements Scene {
   readonly #damaged = new Set<ReplicaHost>();
   /** The identities on those disks. */
   readonly lostDisks = new Set<MemberId>();
+  /** Those of them that were branches, and went on with an old or damaged disk. */
+  readonly doubtedDisks = new Set<MemberId>();
   #retiring = 0;
   #hasUnconfirmedRetirement = false;
 
@@ -246,8 +248,9 @@ export class SimulatedScene implements Scene {
   }
 
   /** A branch counts in no quorum, so its disk may be lost at any time. */
-  takeBranchLoss(host: ReplicaHost): void {
+  takeBranchLoss(host: ReplicaHost, { goesOn = true } = {}): void {
     this.#noteLoss(host);
+    if (goesOn && host.memberId !== null) this.doubtedDisks.add(host.memberId);
   }
 
   /** Permits the loss of this disk, and of no other until `host` is in sync again (rule A10). */

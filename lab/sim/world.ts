@@ -209,12 +209,12 @@ export class World {
     for (const host of this.frontends) await this.until(host.start());
     for (let left = this.init.branches ?? 0; left > 0; left--)
       await this.until(this.addBranch().start());
-    await this.until(this.#joined());
+    await this.until(this.joined());
     await this.run(1000);
   }
 
   /** All that were started are members. */
-  async #joined(): Promise<void> {
+  async joined(): Promise<void> {
     while (this.sites.some(({ isMember }) => !isMember)) {
       if (this.halted.length > 0) throw new Error(this.halted.join('\n'));
       await this.pause(50);
@@ -229,8 +229,9 @@ export class World {
   }
 
   /** Adds the machine of a branch, which does not run yet. */
-  addBranch(): ReplicaHost {
-    const host = this.#newMachine(`br-${this.#nextBranch++}` as Name, null, true);
+  addBranch(name = `br-${this.#nextBranch}`): ReplicaHost {
+    this.#nextBranch++;
+    const host = this.#newMachine(name as Name, null, true);
     this.branches.push(host);
     this.features.add('branches');
     this.keys?.issue(host.name);

@@ -58,9 +58,9 @@ const REGRESSIONS = new Map([
 ]);
 
 function planOf(seed: number): Plan {
-  if (SEEDS_WITH_ALL_CLIENTS.has(seed)) return drawPlan(seed);
+  if (SEEDS_WITH_ALL_CLIENTS.has(seed)) return { ...drawPlan(seed), hasHomes: false };
   // Further devices and clients would change the schedule in which these seeds have failed.
-  const plan = { ...drawPlan(seed), hasShops: false, hasFolders: false };
+  const plan = { ...drawPlan(seed), hasShops: false, hasFolders: false, hasHomes: false };
   return CALL_REGRESSIONS.has(seed)
     ? { ...plan, hasBuiltInKv: true, hasTickets: false, hasTransactions: false }
     : plan;

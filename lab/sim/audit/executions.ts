@@ -3,6 +3,7 @@
 import type { Arguments } from '../../../src/engine/contract/contract.js';
 import { recordingVersionIn } from '../../../src/engine/recorded/format.js';
 import type { Recording } from '../../../src/engine/service/recording.js';
+import { decisionIn } from '../../../src/log/home-decision.js';
 import type { UpdateBody } from '../../../src/log/record.js';
 import type { ForcedResult } from '../../../src/log/results-table.js';
 import type { StatementDatabase } from '../../../src/platform/ports/database.js';
@@ -20,6 +21,8 @@ export interface Execution {
   readonly stamp: string;
   /** Undefined for a causal update. */
   readonly result: ForcedResult | undefined;
+  /** The result in the record of a branch's decision (rule Q4). */
+  readonly decided?: ForcedResult | undefined;
 }
 
 const stampOf = ({ stamp, session, digest }: UpdateBody): string =>
@@ -34,12 +37,13 @@ export function observeExecutions(
 ): MarkedService {
   function report(
     db: StatementDatabase,
-    { operation, args }: Pick<Execution, 'operation' | 'args'>,
+    call: Pick<UpdateBody, 'operation' | 'args' | 'writes'>,
     stamp: string,
     result?: ForcedResult,
   ): void {
-    if (db.isInTrial !== true)
-      onExecuted({ db, version: service.version, operation, args, stamp, result });
+    if (db.isInTrial === true) return;
+    const [{ operation, args }, decided] = [call, decisionIn(call)?.result];
+    onExecuted({ db, version: service.version, operation, args, stamp, result, decided });
   }
 
   const observed = (recording: Recording): Recording => ({

@@ -64,7 +64,7 @@ export interface JudgeInit {
   /** What was wrong while it was played. */
   readonly problems: readonly string[];
   readonly offline: PlayFigures['offline'];
-  /** The exemptions that updates of offline clients needed. */
+  /** The exemptions that updates of offline clients and of homes needed. */
   readonly offlineExemptions: readonly Exemption[];
 }
 

@@ -7,6 +7,7 @@ import { keysInStock } from '../imports/stock-service.js';
 import { keysInFolders } from '../references/folders-service.js';
 import { keysInRooms } from '../rows/rooms-service.js';
 import { keysInShops } from '../rows/shops-service.js';
+import { keysInTills } from '../homes/till-service.js';
 import { keysInOffice } from '../transactions/office-service.js';
 import { keysInKv } from '../workloads/recorded-kv.js';
 
@@ -22,6 +23,7 @@ export function keysWrittenBy(change: Change, isRecordedKv: boolean): unknown[] 
     ...keysInMarks(operation, String(key)),
     ...keysInOffice(change),
     ...keysInShops(change),
+    ...keysInTills(change),
     ...(operation === 'edit' ? [{ table: 'edits', key: { board, tag } }] : []),
     ...(ticket === undefined ? [] : [{ table: 'tickets', key: { ticket } }]),
   ];

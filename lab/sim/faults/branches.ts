@@ -142,7 +142,7 @@ const lostDisk = branchFault('lost disk of a branch', async (scene, branch) => {
   const cutting = cutMs > 0 && cutOff(scene, branch, cutMs + 100);
   await world.pause(cutMs);
   scene.note(`${branch.name} loses its disk`);
-  scene.takeBranchLoss(branch);
+  scene.takeBranchLoss(branch, { goesOn: false });
   await branch.stop();
   branch.loseDisk();
   await cutting;
@@ -305,6 +305,15 @@ const keyRotated = branchFault('cluster key rotated', async (scene, branch) => {
   await cutting;
   return true;
 });
+
+const cutBranch = branchFault('cut of a branch', async (scene, branch) => {
+  scene.note(`${branch.name} is cut off`);
+  await cutOff(scene, branch, drawMs(scene.random, 300, 2000));
+  return true;
+});
+
+/** These lose nothing, so they cannot break a home's order. */
+export const MILD_BRANCH_FAULTS: readonly FaultKind[] = [cutBranch, restarts];
 
 export const BRANCH_FAULTS: readonly FaultKind[] = [
   restarts,
