@@ -77,7 +77,7 @@ export function nextAtHome(state: OrderState, nowMs: number): HomeWork {
   const mayTry = !awaitsVerdict(state, nowMs) && hasAllDecisions(state);
   let { latest } = state;
   for (const [{ body: call }, result] of state.forced.atHome) {
-    if (state.executed.has(call.session, call.n)) executed.push([call, result]);
+    if (hasExecuted(state, call)) executed.push([call, result]);
     else if (mayTry && untried.size < LIMITS.groupUpdates) {
       // Another call under the same number gets its answer once the first has executed.
       if (knownOrderingOf(state, call) !== null || untried.has(numberOf(call))) continue;
@@ -87,6 +87,15 @@ export function nextAtHome(state: OrderState, nowMs: number): HomeWork {
     }
   }
   return { executed, untried: [...untried.values()] };
+}
+
+/** The log may keep a record until after the horizon, when the state has forgotten its id. */
+function hasExecuted({ executed, log, value }: OrderState, { session, n }: UpdateBody): boolean {
+  if (executed.has(session, n)) return true;
+  return log
+    .withNumber(session, n)
+    .flatMap(({ positions }) => positions.map((position) => log.at(position)))
+    .some(({ origin, seq }) => value.get(origin) >= seq);
 }
 
 /** A branch makes no quorum read (rule K4). */

@@ -46,7 +46,13 @@ export class WiderTables implements DriverPart {
     const peers = this.#peers;
     this.#learn();
     const isCutOff = this.#isCutOff(ended);
-    this.own = this.#widerThan(service.engine.service.recording.layout);
+    const { layout: ownLayout, homes } = service.engine.service.recording;
+    this.own = this.#widerThan(ownLayout);
+    // A branch runs its home's trials without its link. No other site writes that home's rows.
+    if (isCutOff && isBranch(state))
+      this.own = Object.keys(ownLayout.tables).filter(
+        (table) => this.own.includes(table) || !homes.declared.tables.includes(table),
+      );
     for (const link of state.frontends.keys()) {
       const { signature, versions } = peers.at(link) ?? {};
       const layout = signature?.layout;

@@ -48,6 +48,7 @@ export const retireCommand = command({
         }
       }
       const change = await client.retire(name, { force });
+      if (force) warnOfHome(client, before, name, surroundings);
       const isSilent =
         before.members.some((each) => each.name === name && each.id === null) ||
         before.branches?.some((each) => each.name === name && each.absentSinceMs !== null);
@@ -59,6 +60,22 @@ export const retireCommand = command({
     });
   },
 });
+
+/** A branch that the cluster cannot reach may still be selling (rule Q3). */
+function warnOfHome(
+  { operations }: BackupClient,
+  { members, branches = [] }: ClusterStatus,
+  name: string,
+  { stderr }: Surroundings,
+): void {
+  const isAway =
+    branches.some((each) => each.name === name && each.absentSinceMs !== null) ||
+    members.some(({ awaited }) => awaited?.includes(name));
+  if (isAway && operations.some(({ home }) => home !== undefined))
+    stderr.write(
+      `warning: the office now runs the home ${name}. If that branch still runs, stop it, because both would issue the same numbers\n`,
+    );
+}
 
 /** Revokes first, so that the branch stays out even if its retirement fails (rule M6). */
 async function revokeBranch(
