@@ -49,7 +49,7 @@ const TIMEOUT_MS = 3000;
 const CLOCK_ERRORS_MS = [0, 0, -40, -3000, 3000];
 
 export class Person implements Movable {
-  /** By user and claims: one person may act as several. */
+  /** By user, claims and branch: one person may act as several. */
   readonly #hosts = new Map<string, ClientHost>();
   readonly #init: PersonInit;
   readonly #clockErrorMs: number;
@@ -87,7 +87,7 @@ export class Person implements Movable {
     for (const [name, value] of Object.entries(args)) {
       seen.set(name, [...(seen.get(name) ?? []), value].slice(-SEEN_MOST));
     }
-    const { client } = (this.#host = this.#hostOf(user, claims));
+    const { client } = (this.#host = this.#hostOf(user, claims, this.#branchFor(operation, args)));
     try {
       const { id, result } = await client.update(operation, args, { timeoutMs: TIMEOUT_MS });
       counts.updates++;
@@ -126,15 +126,21 @@ export class Person implements Movable {
     }
   }
 
-  #hostOf(user: string, claims?: Claims): ClientHost {
-    const key = JSON.stringify([user, claims]);
+  #branchFor(operation: string, args: RandomUpdate['args']): string | undefined {
+    const { service, world } = this.#init;
+    const home = service.recording.homes.homeOf(operation, args);
+    return world.branches.find(({ name }) => name === home)?.name;
+  }
+
+  #hostOf(user: string, claims?: Claims, branch?: string): ClientHost {
+    const key = JSON.stringify([user, claims, branch]);
     const known = this.#hosts.get(key);
     if (known?.isUp === true) return known;
     const { world, number } = this.#init;
     const label = `client-${number}${this.#hosts.size === 0 ? '' : `-${this.#hosts.size}`}`;
     if (claims === undefined) world.tokens.delete(label);
     else world.tokens.set(label, { user, claims });
-    const host = world.newClient([], { user }, label);
+    const host = world.newClient(branch ? [branch] : world.officeFrontends, { user }, label);
     host.stepClock(this.#clockErrorMs);
     this.#hosts.set(key, host);
     return host;

@@ -3,6 +3,7 @@
  * faults, with a witness between them and the service.
  */
 
+import { isName } from '../../src/base/ids.js';
 import { type Random, SeededRandom } from '../../src/base/random.js';
 import type { Source } from '../../src/platform/ports/source.js';
 import {
@@ -16,6 +17,7 @@ import type { Service } from '../../src/engine/service/define.js';
 import type { Promises } from '../../src/tools/kit/convergence/promises.js';
 import { openSqlDatabase } from '../../src/engine/sqlite/sql-database.js';
 import { Nemesis } from '../faults/nemesis.js';
+import { MILD_BRANCH_FAULTS } from '../sim/faults/branches.js';
 import { clockFaults } from '../sim/faults/clocks.js';
 import type { FaultKind } from '../sim/faults/fault.js';
 import { networkFaults } from '../sim/faults/network.js';
@@ -58,6 +60,11 @@ const PEOPLE = [2, 3, 4];
 const PLAY_MS = 3000;
 const THINK_MS = 300;
 const CALM_MS = 400;
+const BRANCHES_MOST = 2;
+/** The number of updates that are drawn to learn the names of the homes. */
+const SAMPLES = 50;
+/** The names of the other simulated machines. */
+const TAKEN = /^(rm|fe|client)-\d/;
 
 /** Throws SimulationError where the service has a mistake, HearsayError INVALID where it cannot be tried. */
 export async function playService(
@@ -154,8 +161,10 @@ class Run {
       });
     });
     await this.#begin(world, people[0] as Person);
+    await this.#openBranches(world, people[0] as Person);
     const faults = FAULTS.filter(({ replicasAtLeast }) => world.replicas.length >= replicasAtLeast)
       .filter(() => random.chance(1, 3))
+      .flatMap((kind) => (world.branches.length > 0 ? [kind, ...MILD_BRANCH_FAULTS] : kind))
       .map((kind) => this.#remembered(kind));
     const scene = new SimulatedScene({
       world,
@@ -191,6 +200,22 @@ class Run {
       await converge(world, world.replicas, { isWhole: true });
       this.#beganMs = world.scheduler.monotonicMs();
     }
+  }
+
+  /** Starts a branch for the first homes that the workload draws. The office runs the others. */
+  async #openBranches(world: World, person: Person): Promise<void> {
+    const { homes } = this.#service.recording;
+    if (homes.declared.updates.length === 0) return;
+    const random = this.#random.child('homes');
+    const drawn = Array.from({ length: SAMPLES }, () => {
+      const { operation, args } = this.#workload.makeUpdate(random, person.done);
+      return homes.homeOf(operation, args) ?? '';
+    });
+    const names = [...new Set(drawn)].filter((name) => isName(name) && !TAKEN.test(name));
+    for (const name of names.slice(0, BRANCHES_MOST)) await world.addBranch(name).start();
+    await world.joined();
+    await converge(world, world.replicas, { isWhole: true });
+    this.#beganMs = world.scheduler.monotonicMs();
   }
 
   /** The same fault; when it is over is remembered with what it said. */

@@ -59,7 +59,12 @@ export async function storyOf(init: StoryInit): Promise<string> {
   try {
     const trial = new Trial(service, { ...init.workload, database });
     const whole = caseOf(init.updates, one, other);
-    if (!trial.fails(whole)) return paragraphs(...unexplained(service, one, other), [again]);
+    if (!trial.fails(whole)) {
+      const promise = finding.kind === 'update' ? finding.promise : undefined;
+      return promise !== undefined && service.recording.homes.declared.updates.length > 0
+        ? paragraphs(...acrossHomes(init, promise, whole, one), [again])
+        : paragraphs(...unexplained(service, one, other), [again]);
+    }
     const told = renumbered(trial.shrink(whole, withoutOne));
     const { heading, ends } = outcome(service, told, trial, [one.replica, other.replica]);
     const updates = told.history.map(describe);
@@ -158,6 +163,22 @@ function remedy(isSameOrder: boolean, sameStates: boolean): string[] {
 
 const ONLY_THE_STATE =
   '`apply` may look at the state and at what it is given: not at a clock, chance or a variable.';
+
+const UPDATES_SHOWN = 8;
+
+/** The kit runs all forced updates in one order. So a home has decided without another site's update. */
+function acrossHomes(init: StoryInit, promise: string, whole: Case, at: Sight): string[][] {
+  const last = renumbered({ ...whole, first: whole.first.slice(-UPDATES_SHOWN), second: [] });
+  return [
+    [`${init.service.name}, at ${at.replica}: a promise is broken: ${promise}`],
+    ['The last updates there:', ...last.history.map(describe)],
+    timeline(last, at, at, init.happenings),
+    [
+      "An update with a `home` reads its site's copy of all other rows, which may be old.",
+      'Check a rule across homes in a forced update without a home.',
+    ],
+  ];
+}
 
 /** The kit finds nothing wrong with these orders, so something else made the difference. */
 const unexplained = ({ name }: Service, one: Sight, other: Sight): string[][] => [

@@ -17,6 +17,7 @@ import { isReturnedRefusal } from '../../src/engine/contract/returned-values.js'
 import { contextOf } from '../../src/engine/calls/call-runner.js';
 import type { Recording } from '../../src/engine/service/recording.js';
 import type { TriedUpdate } from '../../src/engine/recorded/trial-state.js';
+import { decisionIn } from '../../src/log/home-decision.js';
 import type { UpdateBody } from '../../src/log/record.js';
 
 /** What one replica had executed at one moment, in its order, and what was to be seen there then. */
@@ -38,7 +39,7 @@ export type Finding =
   /** The last update of one of them gave another result there. */
   | { readonly kind: 'results'; readonly one: Sight; readonly other: Sight }
   /** The last update threw, or broke a promise, or refused after it had written. */
-  | { readonly kind: 'update'; readonly at: Sight }
+  | { readonly kind: 'update'; readonly at: Sight; readonly promise?: string }
   /** A query threw, or an `apply` threw while it was recorded. */
   | { readonly kind: 'query' | 'recording'; readonly replica: string; readonly words: string };
 
@@ -128,8 +129,12 @@ export class Witness {
         const decide = () => recording.decide(...call);
         return this.#record(this.#nameOf(db), operation, args, decide, tried as TriedUpdate);
       },
-      replay: (db, body, writes) =>
-        execute(db, body, 'causal', () => recording.replay(db, body, writes)),
+      replay(db, body, writes) {
+        const replay = (): void => recording.replay(db, body, writes);
+        const decision = decisionIn({ writes });
+        if (decision?.result.kind === 'refused') replay();
+        else execute(db, body, decision === null ? 'causal' : 'forced', replay);
+      },
       replayDecision(db, body, decision, logged, oldestFailed) {
         const replay = (): void =>
           recording.replayDecision(db, body, decision, logged, oldestFailed);
@@ -206,7 +211,8 @@ export class Witness {
   #look(db: Database, id: string, result: string): void {
     const { service, promises } = this.#init;
     const sight = this.#sight(db);
-    if (brokenPromise(service, db, promises) !== null) this.#resolve({ kind: 'update', at: sight });
+    const promise = brokenPromise(service, db, promises);
+    if (promise !== null) this.#resolve({ kind: 'update', at: sight, promise });
     const known = this.#results.get(id);
     if (known === undefined) this.#results.set(id, { result, sight });
     else if (known.result !== result) {
