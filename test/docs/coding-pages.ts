@@ -13,6 +13,7 @@ export const CODING_PAGES = [
   'coding/http',
   'coding/tables',
   'coding/transactions',
+  'coding/shops',
   'coding/references',
   'coding/device',
   'coding/groups',

@@ -19,7 +19,7 @@ function rulesOf(page: string): string[] {
   return read(page)
     .split(/^#+ /m)
     .flatMap((section) => {
-      const [name] = captured(section, /^([A-P]\d*) /g);
+      const [name] = captured(section, /^([A-Q]\d*) /g);
       if (name === undefined) return [];
       const items = name.length === 1 ? captured(section, /^(\d+)\. /gm) : [];
       return [name, ...items.map((item) => name + item)];
@@ -30,7 +30,7 @@ function rulesOf(page: string): string[] {
 const listedIn = (cell: string): string[] =>
   cell.split(', ').flatMap((entry) => {
     const [, first, last] = /^[AN](\d+) to [AN](\d+)$/.exec(entry)?.map(Number) ?? [];
-    if (first === undefined || last === undefined) return captured(entry, /^([A-P]\d*)/g);
+    if (first === undefined || last === undefined) return captured(entry, /^([A-Q]\d*)/g);
     return Array.from({ length: last - first + 1 }, (_, index) => `${entry[0]}${first + index}`);
   });
 
@@ -45,7 +45,7 @@ describe('the rule book', () => {
   });
 
   it('gives each number to one rule', () => {
-    const headings = PAGES.flatMap((page) => captured(read(page), /^#+ ([A-P]\d*) /gm));
+    const headings = PAGES.flatMap((page) => captured(read(page), /^#+ ([A-Q]\d*) /gm));
     expect(headings.filter((name, index) => headings.indexOf(name) < index)).to.deep.equal([]);
   });
 
@@ -80,7 +80,7 @@ describe('the rule book', () => {
 
   it('cites only its own rules', () => {
     // G1 is the journal's invariant, which src/server/storage/DESIGN.md defines.
-    const cited = PAGES.flatMap((page) => captured(prose(page), /\b([A-P]\d+)\b/g));
+    const cited = PAGES.flatMap((page) => captured(prose(page), /\b([A-Q]\d+)\b/g));
     expect(cited.filter((name) => name !== 'G1' && !known.has(name))).to.deep.equal([]);
   });
 
@@ -91,10 +91,10 @@ describe('the rule book', () => {
       // Comments break lines; the citation goes on behind the next line's star.
       const text = read(file).replace(/\n\s*(?:\*|\/\/)/g, ' ');
       for (const [cited, list = ''] of text.matchAll(
-        /\b(?:PROTOCOL|[Rr]ules?|docs\/[\w/]+\.md,) ([A-P]\d*(?:\.\d)?(?:(?:,| and| to) [A-P]\d+)*)\b/g,
+        /\b(?:PROTOCOL|[Rr]ules?|docs\/[\w/]+\.md,) ([A-Q]\d*(?:\.\d)?(?:(?:,| and| to) [A-Q]\d+)*)\b/g,
       )) {
         const isOfTheBook = /^(?:PROTOCOL|[Rr]ule|docs\/internals\/rules\.md,)/.test(cited);
-        if (!isOfTheBook || !captured(list, /([A-P]\d*)/g).every((name) => known.has(name)))
+        if (!isOfTheBook || !captured(list, /([A-Q]\d*)/g).every((name) => known.has(name)))
           unknown.push(`${file}: ${cited}`);
       }
     }
