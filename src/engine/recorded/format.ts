@@ -172,7 +172,7 @@ function parse(line: string): LoggedWrite[] {
   const writes: LoggedWrite[] = [];
   let oldMs: number | undefined;
   for (const element of listIn(line).slice(1)) {
-    if (typeof element === 'number') {
+    if (typeof element === 'number' && oldMs === undefined) {
       oldMs = element;
       continue;
     }
@@ -184,6 +184,7 @@ function parse(line: string): LoggedWrite[] {
       throw malformed();
     writes.push({ method, table, key, values, oldMs } as LoggedWrite);
   }
+  if (oldMs !== writes.at(-1)?.oldMs) throw malformed();
   return writes;
 }
 

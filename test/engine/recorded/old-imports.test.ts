@@ -108,6 +108,14 @@ describe('an imported row', () => {
     expect(readNote(primary.database, IMPORTS_NOTE)).to.deep.equal({ stock: 3 });
   });
 
+  it('cannot come from a causal update, which fails as a whole', () => {
+    const [engine] = newEngines();
+    const body = { ...editAt(NOW_MS, 'put', 0), writes: '[1,1000,[0,"stock",[1,0],{"label":""}]]' };
+    engine.apply(body);
+    expect(engine.failed.errorOf(body)).to.contain('only a decision can backdate');
+    expect(rowsAt(engine)).to.deep.equal([]);
+  });
+
   it('keeps its recent writes for the retry of an older failed update', () => {
     const [primary, failing] = newEngines();
     const removal = editAt(IMPORT_MS - 1, 'remove', 0);
