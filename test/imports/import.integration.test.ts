@@ -448,13 +448,14 @@ describe('hearsay import into a running cluster', () => {
 
   it('writes nothing if the rows would fill the quota', async () => {
     await start({ quotaBytes: 1024 * 1024 });
-    const notes = (count: number) =>
-      write('notes.csv', `id,text\n${lines(count, (id) => `${id},note`)}`);
-    expect((await run(notes(5000))).said.at(-1)).to.match(
+    const notes = (text: string) =>
+      write('notes.csv', `id,text\n${lines(5000, (id) => `${id},${text}`)}`);
+    expect((await run(notes('long'.repeat(60)))).said.at(-1)).to.match(
       /TOO_LARGE: the rows need about .* of the quota, so nothing was written/,
     );
     expect(await rowsOf('SELECT * FROM notes')).to.deep.equal([]);
-    await imported(notes(500));
+    // With their recent writes, these rows would not fit either.
+    await imported(notes('note'));
   });
 
   it('fills a new cluster of a service without a seed, by the same rules', async () => {
