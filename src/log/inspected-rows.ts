@@ -44,11 +44,22 @@ interface Origins {
   readonly holdingOf: (report: VectorTimestamp) => Holding;
 }
 
+/** The views keep the columns of so many origins that have left the timestamps. */
+const FINISHED_STARTS = 12;
+
+/** Returns the final counts of the origins that were dropped last, oldest first. */
+export const finishedStarts = (dropped: Origins['dropped']): [Origin, number][] =>
+  [...dropped].slice(-FINISHED_STARTS);
+
 export function aligned(
   findings: Findings<VectorTimestamp>,
   { running, dropped, holdingOf }: Origins,
 ): Inspection {
-  const all = [...originsByInterest(running, findings)];
+  // Without these columns, equal replicas would differ by the records that their logs still have.
+  const finished = finishedStarts(dropped).flatMap(([origin, final]) =>
+    final > 0 ? [origin] : [],
+  );
+  const all = [...new Set([...originsByInterest(running, findings), ...finished])];
   const origins = all.slice(0, LIMITS.inspectedOrigins).sort(compareNames) as Origin[];
   const countsOf = (timestamp: VectorTimestamp): Counts =>
     origins.map((origin) => timestamp.get(origin));

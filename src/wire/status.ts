@@ -36,6 +36,8 @@ export interface MemberStatus extends ProcessVersions {
   readonly peerRoundTripsMs?: Readonly<Record<string, number | null>>;
   readonly replicaTS: PlainTimestamp | null;
   readonly valueTS: PlainTimestamp | null;
+  /** The final counts of the latest starts that have left all timestamps, oldest first. Absent if there are none. */
+  readonly finishedStarts?: PlainTimestamp;
   /** Null unless it was asked for: it reads the whole state. */
   readonly stateHash: string | null;
   readonly logRecords: number | null;

@@ -1,5 +1,6 @@
 /** What whoever started a process does to it while it runs, so that people can see what comes of it. */
 
+import type { Inspection } from '../../base/inspection.js';
 import type { ControlAction, TraceEvent } from '../../wire/messages.js';
 
 export interface Disturbance {
@@ -20,6 +21,9 @@ export type FollowDisturbance = (listener: (disturbance: Disturbance) => void) =
 
 /** Asks the launcher to inject or undo a fault. Resolves with the faults that are in effect. */
 export type ControlProcess = (name: string, action: ControlAction) => Promise<unknown>;
+
+/** Looks inside a replica through the launcher, which no cut hinders. Resolves with null unless the launcher runs it. */
+export type InspectProcess = (name: string) => Promise<Inspection | null>;
 
 /** Carries the events of branches through the launcher to the other front ends. A branch's own link carries none. */
 export interface BranchEventChannel {

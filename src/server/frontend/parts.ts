@@ -6,7 +6,7 @@ import type { Random } from '../../base/random.js';
 import type { FrontendEffect, FrontendEvent } from '../../frontend/events.js';
 import type { FrontendState } from '../../frontend/state.js';
 import type { Discovery } from '../../platform/ports/discovery.js';
-import type { ControlProcess } from '../../platform/ports/disturbance.js';
+import type { ControlProcess, InspectProcess } from '../../platform/ports/disturbance.js';
 import type { EventSink } from '../../platform/ports/event-sink.js';
 import type { Scheduler } from '../../platform/ports/scheduler.js';
 import type { Seals } from '../../platform/ports/seals.js';
@@ -100,6 +100,7 @@ export interface FrontendInit extends Partial<FrontendFlags> {
   readonly web?: WebPolicy;
   /** Absent unless a launcher started this front end. */
   readonly control?: ControlProcess;
+  readonly inspect?: InspectProcess;
 }
 
 interface FrontendCore {
@@ -148,7 +149,7 @@ export function partsOf(components: FrontendComponents, init: FrontendInit, core
   const limits = new CodeLimits(service, components.watchdog, components.scheduler);
   const limitedService = withLimitedSchemas(service, limits);
   const moves = new Moves(components.scheduler);
-  const { zone = null, control = null } = init;
+  const { zone = null, control = null, inspect = null } = init;
   const versionsOf = rollout.versionsOf.bind(rollout);
   const found = new FoundValues(components.scheduler, components.seals);
   const takesProof = (client: LinkId): boolean =>
@@ -181,6 +182,7 @@ export function partsOf(components: FrontendComponents, init: FrontendInit, core
       versionsOf,
       zone,
       control,
+      inspect,
     }),
   };
 }

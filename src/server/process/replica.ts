@@ -133,6 +133,7 @@ export async function runReplica(options: ReplicaOptions, init: RunInit): Promis
     address: running.address,
     isReady,
     settledPosition: () => running.driver?.settledPosition ?? null,
+    inspection: () => running.driver?.inspection ?? null,
     progress: () => running.driver?.progress ?? null,
     close: () => ending(running.drain()),
     kill: () => ending(running.kill()),

@@ -1,11 +1,13 @@
 /** What `runReplica` and `runFrontend` take and return. */
 
 import type { Claims } from '../../base/claims.js';
+import type { Inspection } from '../../base/inspection.js';
 import type { KeptText } from '../../platform/ports/kept-text.js';
 import type {
   BranchEventChannel,
   ControlProcess,
   FollowDisturbance,
+  InspectProcess,
 } from '../../platform/ports/disturbance.js';
 import type { EventSink } from '../../platform/ports/event-sink.js';
 import type { Readers } from '../../platform/ports/readers.js';
@@ -62,6 +64,7 @@ export interface FrontendOptions extends FrontendFlags, ProcessOptions {
   readonly ownFiles?: string;
   /** Asks the launcher of a local cluster to inject or undo a fault. */
   readonly control?: ControlProcess;
+  readonly inspect?: InspectProcess;
 }
 
 export interface ReplicaProgress {
@@ -82,6 +85,8 @@ export interface Running {
   settledPosition?(): string | null;
   /** Null while no identity of a replica serves. */
   progress?(): ReplicaProgress | null;
+  /** Null in the same case. */
+  inspection?(): Inspection | null;
   /** The first step of a front end's `close`: stops accepting connections, and answers the open HTTP requests. */
   drain?(): Promise<void>;
   /** Stops serving, brings everything to disk, and lets go of it. */

@@ -5,6 +5,7 @@
  */
 
 import { closeSync, openSync } from 'node:fs';
+import type { Inspection } from '../../base/inspection.js';
 import type { FrontendOptions, Running } from '../../server/shared/options.js';
 import type { Scheduler } from '../../platform/ports/scheduler.js';
 import type { ChildMessage } from '../cluster/child-process.js';
@@ -22,6 +23,7 @@ export interface Launcher {
   onGone(listener: () => void): void;
   /** Sets the source of the answers to the launcher's `ask-position`. */
   answerPositions?(position: () => string | null): void;
+  answerInspections?(inspection: () => Inspection | null): void;
 }
 
 export interface ProcessComponents {
@@ -74,6 +76,7 @@ async function serve(
   if (running === undefined) return 0;
   reportServer(() => running.isReady());
   launcher?.answerPositions?.(() => running.settledPosition?.() ?? null);
+  launcher?.answerInspections?.(() => running.inspection?.() ?? null);
   await launcher?.tell({ kind: 'listening' });
   const why = await Promise.race([asked, removed]);
   await running.close();
@@ -86,11 +89,11 @@ export function launcherOptions({
   launcher,
 }: Surroundings): Pick<
   FrontendOptions,
-  'speaks' | 'control' | 'followDisturbance' | 'branchEvents'
+  'speaks' | 'control' | 'inspect' | 'followDisturbance' | 'branchEvents'
 > {
   if (launcher === null) return { speaks: true };
-  const { control, followDisturbance, branchEvents } = launcher;
-  return { control, followDisturbance, branchEvents };
+  const { control, inspect, followDisturbance, branchEvents } = launcher;
+  return { control, inspect, followDisturbance, branchEvents };
 }
 
 /** If the process has key or certificate files, SIGHUP reloads them. It ends the process only if the terminal closed. */

@@ -5,6 +5,7 @@ import { get } from 'node:http';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import type { Readable } from 'node:stream';
+import type { Inspection } from '../../base/inspection.js';
 import type { Disturbed } from '../../client/api.js';
 import { writeWords } from '../../platform/flags/options.js';
 import type { Disturbance } from '../../platform/ports/disturbance.js';
@@ -31,6 +32,8 @@ export type ChildMessage =
   /** Answers `ask-position` with a digest of the executed updates, or null if the replica has more to execute. */
   | { readonly kind: 'position'; readonly position: string | null }
   | BranchEvents
+  | Inspect
+  | Inspected
   /** A user asks to inject or undo a fault. The reply repeats `id`. */
   | {
       readonly kind: 'control';
@@ -44,9 +47,24 @@ export type LauncherMessage =
   | ControlReply
   | DisturbanceMessage
   | BranchEvents
+  | Inspect
+  | Inspected
   | { readonly kind: 'ask-position' }
   /** Gives a standby its command line. */
   | { readonly kind: 'begin'; readonly words: readonly string[] };
+
+/** A front end asks the launcher for the inside of a replica, and the launcher asks that replica. */
+interface Inspect {
+  readonly kind: 'inspect';
+  readonly id: number;
+  readonly name: string;
+}
+
+export interface Inspected {
+  readonly kind: 'inspected';
+  readonly id: number;
+  readonly inspection: Inspection | null;
+}
 
 /** Events of a branch. The launcher passes them to the front ends, so the page shows both sides of a cut link. */
 export interface BranchEvents {

@@ -1,15 +1,17 @@
 /** A child's end of the IPC channel to its launcher. */
 
 import { HearsayError } from '../../base/errors.js';
+import type { Inspection } from '../../base/inspection.js';
 import type { Disturbed } from '../../client/api.js';
 import type {
   BranchEventChannel,
   Disturbance,
   FollowDisturbance,
+  InspectProcess,
 } from '../../platform/ports/disturbance.js';
 import { Questions } from '../../platform/runtime/questions.js';
 import type { ControlAction, TraceEvent } from '../../wire/messages.js';
-import type { ChildMessage, ControlReply, LauncherMessage } from './child-process.js';
+import type { ChildMessage, ControlReply, Inspected, LauncherMessage } from './child-process.js';
 
 export type IpcChannel = Pick<NodeJS.Process, 'connected' | 'on' | 'send'>;
 
@@ -20,6 +22,7 @@ const EVENTS_MAX = 500;
 export class LauncherChannel {
   readonly #process: IpcChannel;
   readonly #questions = new Questions<ControlReply>();
+  readonly #inspections = new Questions<Inspected>();
   readonly #followers: ((disturbance: Disturbance) => void)[] = [];
   readonly #unsentEvents: TraceEvent[] = [];
   #onEvent: (event: TraceEvent) => void = () => {};
@@ -30,6 +33,7 @@ export class LauncherChannel {
     this.#onBegin = resolve;
   });
   #position: () => string | null = () => null;
+  #inspection: () => Inspection | null = () => null;
 
   constructor(process: IpcChannel) {
     this.#process = process;
@@ -52,6 +56,13 @@ export class LauncherChannel {
   answerPositions(position: () => string | null): void {
     this.#position = position;
   }
+
+  answerInspections(inspection: () => Inspection | null): void {
+    this.#inspection = inspection;
+  }
+
+  readonly inspect: InspectProcess = async (name) =>
+    (await this.#inspections.ask((id) => void this.tell({ kind: 'inspect', id, name }))).inspection;
 
   readonly followDisturbance: FollowDisturbance = (listener) => {
     this.#followers.push(listener);
@@ -96,6 +107,9 @@ export class LauncherChannel {
       for (const event of message.events) this.#onEvent(event);
       return;
     }
+    if (message.kind === 'inspected') return void this.#inspections.end(message.id, message);
+    if (message.kind === 'inspect')
+      return void this.tell({ kind: 'inspected', id: message.id, inspection: this.#inspection() });
     if (message.kind === 'begin') return this.#onBegin(message.words);
     if (message.kind === 'ask-position') {
       void this.tell({ kind: 'position', position: this.#position() });

@@ -3,7 +3,9 @@
  * retired or the exit status shows that a restart cannot help.
  */
 
+import type { Inspection } from '../../base/inspection.js';
 import type { Scheduler, TimerHandle } from '../../platform/ports/scheduler.js';
+import { Questions } from '../../platform/runtime/questions.js';
 import { Backoff } from '../../platform/runtime/retry.js';
 import type { ControlAction } from '../../wire/messages.js';
 import {
@@ -15,6 +17,7 @@ import {
   describeEnding,
   type DisturbanceMessage,
   type Ending,
+  type Inspected,
   type SpawnChild,
 } from './child-process.js';
 import type { Obstacle, ProcessSpec } from './runner.js';
@@ -58,6 +61,8 @@ export interface SupervisedInit {
   readonly onGivenUp: (givenUp: GivenUp) => void;
   /** Handles a user's request for a fault, which the child forwards. */
   readonly onControl: (request: ControlRequest) => ControlReply;
+  /** Looks inside another process, for the child. */
+  readonly onInspect: (name: string) => Promise<Inspection | null>;
   readonly onEvents: (events: BranchEvents) => void;
   /** Returns the current network faults of this process. */
   readonly disturbance: () => DisturbanceMessage;
@@ -85,6 +90,7 @@ export class SupervisedProcess {
   #process: Child | null = null;
   #startedMs = 0;
   readonly #backoff = new Backoff(FIRST_PAUSE_MS, LONGEST_PAUSE_MS);
+  readonly #inspections = new Questions<Inspected>();
   /** The obstacle that the current child reported. */
   #obstacle: Obstacle | null = null;
   #isRemoved = false;
@@ -175,6 +181,16 @@ export class SupervisedProcess {
     });
   }
 
+  /** Resolves with null if the child is no replica that serves, or cannot answer. */
+  async inspect(): Promise<Inspection | null> {
+    const asked = this.#process;
+    if (asked === null || this.#held !== null) return null;
+    const answer = this.#inspections.ask((id) =>
+      asked.tell({ kind: 'inspect', id, name: this.name }),
+    );
+    return (await answer.catch(() => null))?.inspection ?? null;
+  }
+
   get held(): 'pause' | 'stop' | null {
     return this.#held;
   }
@@ -234,6 +250,16 @@ export class SupervisedProcess {
       case 'events':
         this.#init.onEvents(message);
         break;
+      case 'inspect': {
+        const [asker, { id, name }] = [this.#process, message];
+        void this.#init
+          .onInspect(name)
+          .then((inspection) => asker?.tell({ kind: 'inspected', id, inspection }));
+        break;
+      }
+      case 'inspected':
+        this.#inspections.end(message.id, message);
+        break;
       case 'control':
         this.#process?.tell(this.#init.onControl(message));
         break;
@@ -269,6 +295,7 @@ export class SupervisedProcess {
     this.#process = null;
     this.#timer?.cancel();
     this.#onPosition(null);
+    this.#inspections.failAll('the process has ended');
     if (this.#stopped !== null) {
       this.hasStoppedCleanly = ending.exitStatus === 0;
       this.#onStopped();

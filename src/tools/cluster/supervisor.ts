@@ -242,6 +242,8 @@ export class ProcessSupervisor implements Runner {
       onReady,
       onGivenUp,
       onControl,
+      onInspect: async (name: string) =>
+        (await this.#processes.find((each) => each.name === name)?.inspect()) ?? null,
       onEvents,
       disturbance,
     };
