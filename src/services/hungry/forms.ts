@@ -116,6 +116,11 @@ export const TIP = z
   .default(0)
   .meta({ description: `${amountForm(TIP_MAX)}, in pence`, title: 'for the rider' });
 
+export const TOTAL = z
+  .int()
+  .min(0)
+  .meta({ description: 'a whole number from 0, in pence', title: 'refuse any other total' });
+
 export const ITEM = z
   .string()
   .refine(isItem)

@@ -191,7 +191,8 @@ async function ask(service: PostcodeService, postcode: string, outside: Outside)
   }
 }
 
-const invalid = (message: string): HearsayError => new HearsayError('INVALID', message);
+const invalid = (message: string): HearsayError =>
+  new HearsayError('INVALID', message, { issues: [{ path: ['postcode'], message }] });
 
 const unclear = (status: number): Finding => ({
   kind: 'unclear',

@@ -22,6 +22,15 @@ describe('orders of hungry', () => {
     expect(shop.numbers('orders', 'bob')).to.deep.equal([2]);
   });
 
+  it('refuses a checkout whose total differs from the agreed total', () => {
+    const cart = { items: itemsOf({ soup: 1 }), delivery: 'collect', tip: 50 };
+    const checkout = (total: number) => shop.opened.update('checkout', { ...cart, total }, 'alice');
+    for (const total of [0, 450, 501])
+      expect(() => checkout(total)).to.throw(`the total is 500 pence, not ${total}`);
+    expect(shop.stock()).to.include({ soup: 10 });
+    expect(checkout(500)).to.deep.equal({ orderId: 1, total: 500 });
+  });
+
   it('keeps the time and the address of a checkout, whatever the customer saves later', () => {
     const { opened } = shop;
     const cart = { items: itemsOf({ soup: 1 }), delivery: 'express' };
