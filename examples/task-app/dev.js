@@ -50,7 +50,7 @@ async function answerLogin(request, response) {
     return response.end(await createToken({ keyFile: KEY, user, claims: {} }));
   }
   // A logout has no user, and so empties the cookie.
-  const { user } = z.object({ user: z.string().default('') }).parse(await json(request));
+  const { user } = z.object({ user: z.string().trim().default('') }).parse(await json(request));
   const cookie = `task-app-user=${encodeURIComponent(user)}; Path=/auth; Max-Age=604800; HttpOnly; SameSite=Strict`;
   return response.setHeader('Set-Cookie', cookie).end();
 }

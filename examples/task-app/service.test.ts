@@ -9,13 +9,17 @@ const workload: Workload<typeof service> = {
     const list = random.pick([COMMON_LIST, 'home']);
     const id = random.pick(['a', 'b', 'c']);
     const user = random.pick(['ann', 'bob']);
+    if (random.chance(1, 10)) return { user, operation: 'join', args: {} };
     return random.pick([
       { user, operation: 'create', args: { list, name: 'Home' } },
       { user, operation: 'invite', args: { list, user: random.pick(['ann', 'bob']) } },
+      { user, operation: 'dismiss', args: { list, user: random.pick(['ann', 'bob']) } },
       { user, operation: 'add', args: { list, id, title: random.pick(['Milk', 'Tea']) } },
       { user, operation: 'mark', args: { list, id, done: random.pick([true, false]) } },
       { user, operation: 'star', args: { list, id, starred: random.pick([true, false]) } },
       { user, operation: 'remove', args: { list, id } },
+      { user, operation: 'restore', args: { list, id } },
+      { user, operation: 'purge', args: { list, id } },
       { user, operation: 'take', args: { list, id } },
       { user, operation: 'rename', args: { nickname: random.pick(['ace', 'bee']) } },
     ]);
@@ -27,7 +31,7 @@ const workload: Workload<typeof service> = {
 test('replicas agree, whichever update they hear of first', () =>
   checkConvergence(service, workload));
 
-test('stars are personal, and only the author removes a task', async () => {
+test('stars are personal, and only the author removes and restores a task', async () => {
   await using cluster = await startCluster({ service, replicas: 1 });
   await using ann = await connect<typeof service>(cluster.frontends, { user: 'ann' });
   await using bob = await connect<typeof service>(cluster.frontends, { user: 'bob' });
@@ -42,9 +46,17 @@ test('stars are personal, and only the author removes a task', async () => {
     { title: 'Milk', starred: true },
   ]);
 
-  await expect(bob.update('remove', { list, id: 'a' })).rejects.toThrow('belongs to ann');
+  await expect(bob.update('remove', { list, id: 'a' })).rejects.toThrow('Only its author');
   await ann.update('remove', { list, id: 'a' });
   expect((await bob.query('list', { list })).value).toEqual([]);
+
+  // A purge that crosses an undo deletes nothing.
+  await ann.update('restore', { list, id: 'a' });
+  await ann.update('purge', { list, id: 'a' });
+  expect((await bob.query('list', { list })).value).toMatchObject([{ starred: true }]);
+  await ann.update('remove', { list, id: 'a' });
+  await ann.update('purge', { list, id: 'a' });
+  expect((await ann.query('list', { list })).value).toEqual([]);
 });
 
 test('one of two users gets a task, and a nickname is unique', async () => {
@@ -65,7 +77,7 @@ test('one of two users gets a task, and a nickname is unique', async () => {
   });
 });
 
-test('a list is private until a member invites somebody', async () => {
+test('only its members read a list, and only a known user becomes a member', async () => {
   await using cluster = await startCluster({ service, replicas: 1 });
   await using ann = await connect<typeof service>(cluster.frontends, { user: 'ann' });
   await using bob = await connect<typeof service>(cluster.frontends, { user: 'bob' });
@@ -77,7 +89,15 @@ test('a list is private until a member invites somebody', async () => {
   await expect(bob.update('invite', { list, user: 'bob' })).rejects.toThrow('not shared');
   await expect(bob.update('create', { list, name: 'Mine' })).rejects.toThrow('already exists');
 
+  await expect(ann.update('invite', { list, user: 'bob' })).rejects.toThrow('Nobody has logged in');
+  await bob.update('join', {});
+  await ann.query('people');
   await ann.update('invite', { list, user: 'bob' });
   expect((await bob.query('myLists')).value).toEqual([{ list, name: 'Home' }]);
   expect((await bob.query('list', { list })).value).toMatchObject([{ title: 'Milk' }]);
+
+  await bob.update('dismiss', { list, user: 'ann' });
+  expect((await ann.query('myLists')).value).toEqual([]);
+  await expect(ann.query('list', { list })).rejects.toThrow('not shared');
+  await expect(bob.update('dismiss', { list, user: 'bob' })).rejects.toThrow('last member');
 });

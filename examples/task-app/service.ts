@@ -18,6 +18,22 @@ const thumbnail = file({ ...PHOTO_LIMITS, maxBytes: 200e3 })
 /** All users share this list, and nobody has to create it. */
 export const COMMON_LIST = 'everyone';
 
+/** The refusals of this service, which the page shows as they are. */
+export const REASONS = {
+  listExists: 'This list already exists.',
+  notShared: 'This list is not shared with you.',
+  noMembers: 'This list is open to everyone.',
+  lastMember: 'The last member of a list cannot leave.',
+  unknownUser: 'Nobody has logged in with this name yet.',
+  notAuthor: 'Only its author can remove a task.',
+  removed: 'This task was removed.',
+  taken: 'This task is already taken.',
+};
+
+/** `title` only lets the page name the task if the update is refused, perhaps because the task is gone. */
+const ofTask = z.object({ list, id, title: title.optional() });
+const member = z.object({ list, user: z.string().min(1).max(64) });
+
 /** A row with this reference needs its task, and is removed with it. */
 const OF_TASK = { columns: ['list', 'task'], table: 'tasks', onRemove: 'cascade' } as const;
 
@@ -35,6 +51,8 @@ const { tables, kysely, all, get } = withKysely({
         added: z.string(),
         done: z.boolean().default(false),
         assignee: z.string().nullable().default(null),
+        // A removed task stays for a moment, so that an undo also brings back its photo and stars.
+        removed: z.boolean().default(false),
       },
     },
     photos: { key: { list, task: id }, columns: { photo, thumbnail }, references: [OF_TASK] },
@@ -43,26 +61,39 @@ const { tables, kysely, all, get } = withKysely({
       columns: { starred: z.boolean() },
       references: [OF_TASK],
     },
+    // Everybody who has logged in, and so can be invited.
+    users: { key: { user: z.string() } },
     // Only forced updates write this table. They run one after another, so a column can be unique.
     people: {
       ordering: 'forced',
       key: { user: z.string() },
-      columns: { nickname },
+      columns: { nickname, chosenAtMs: z.int() },
       unique: [['nickname']],
     },
   },
 });
 
 function isMember(db: Database, list: string, user: string) {
-  const member = kysely.selectFrom('members').select('user').where('list', '=', list);
-  return list === COMMON_LIST || get(db, member.where('user', '=', user)) !== undefined;
+  const members = kysely.selectFrom('members').select('user').where('list', '=', list);
+  return list === COMMON_LIST || get(db, members.where('user', '=', user)) !== undefined;
 }
+
+const membersOf = (db: Database, list: string) =>
+  all(db, kysely.selectFrom('members').select('user').where('list', '=', list).orderBy('user'));
+
+const usersWithNicknames = kysely
+  .selectFrom('users')
+  .leftJoin('people', 'people.user', 'users.user')
+  .select(['users.user', 'nickname', 'chosenAtMs']);
+
+const personOf = (db: Database, user: string) =>
+  get(db, usersWithNicknames.where('users.user', '=', user));
 
 const nameOf = (db: Database, list: string) =>
   get(db, kysely.selectFrom('lists').select('name').where('list', '=', list))?.name;
 
 function taskOf(db: Database, { list, id }: { list: string; id: string }) {
-  const task = kysely.selectFrom('tasks').select(['author', 'assignee']);
+  const task = kysely.selectFrom('tasks').select(['author', 'assignee', 'removed']);
   return get(db, task.where('list', '=', list).where('id', '=', id));
 }
 
@@ -84,7 +115,12 @@ export const service = defineService({
       queries: [],
       allow: (_db, key, { user }) => key.user === user,
     },
-    directory: { by: [], tables: ['people'], queries: ['people', 'me'], allow: () => true },
+    directory: {
+      by: [],
+      tables: ['users', 'people'],
+      queries: ['people', 'me'],
+      allow: () => true,
+    },
   },
   queries: {
     myLists: {
@@ -103,7 +139,7 @@ export const service = defineService({
         ),
     },
     list: {
-      about: "The tasks of a list, with the caller's stars",
+      about: "The tasks of a list, with the caller's stars and removed tasks",
       args: z.object({ list }),
       run: (db, { list }, { user }) =>
         all(
@@ -120,33 +156,35 @@ export const service = defineService({
               join.on('photos.list', '=', list).onRef('photos.task', '=', 'tasks.id'),
             )
             .select(['id', 'title', 'author', 'done', 'starred', 'assignee', 'photo', 'thumbnail'])
+            .select('removed')
             .where('tasks.list', '=', list)
+            .where((eb) => eb('removed', '=', false).or('author', '=', user))
             .orderBy('added'),
         ),
     },
     members: {
       about: 'The users who share a list',
       args: z.object({ list }),
-      run: (db, { list }) =>
-        all(
-          db,
-          kysely.selectFrom('members').select('user').where('list', '=', list).orderBy('user'),
-        ),
+      run: (db, { list }) => membersOf(db, list),
     },
     people: {
-      about: 'All nicknames',
+      about: 'All users, with their nicknames',
       args: z.object({}),
-      run: (db) =>
-        all(db, kysely.selectFrom('people').select(['user', 'nickname']).orderBy('user')),
+      run: (db) => all(db, usersWithNicknames.orderBy('users.user')),
     },
     me: {
-      about: "The caller's nickname",
+      about: "The caller's nickname, or null before `join`",
       args: z.object({}),
-      run: (db, _args, { user }) =>
-        get(db, kysely.selectFrom('people').select('nickname').where('user', '=', user)) ?? null,
+      run: (db, _args, { user }) => personOf(db, user) ?? null,
     },
   },
   updates: {
+    join: {
+      about: 'Make yourself known, so that others can invite you',
+      ordering: 'causal',
+      args: z.object({}),
+      apply: (db, _args, { user }) => db.ensure('users', { user }),
+    },
     create: {
       about: 'Create a list',
       ordering: 'forced',
@@ -155,7 +193,7 @@ export const service = defineService({
       // The device shows the list at once, and sends its tasks after this update has succeeded.
       creates: ({ list }) => [{ ofList: { list } }],
       apply(db, { list, name }, { user }) {
-        if (list === COMMON_LIST || nameOf(db, list)) return refuse('This list already exists.');
+        if (list === COMMON_LIST || nameOf(db, list)) return refuse(REASONS.listExists);
         db.put('lists', { list, name });
         db.put('members', { list, user });
         return db.put('memberships', { user, list, name });
@@ -165,12 +203,30 @@ export const service = defineService({
       about: 'Share a list with another user',
       ordering: 'forced',
       predict: true,
-      args: z.object({ list, user: z.string().min(1).max(64) }),
-      apply(db, member) {
-        const name = nameOf(db, member.list);
-        if (!name) return refuse('This list takes no invitations.');
-        db.put('members', member);
-        return db.put('memberships', { ...member, name });
+      args: member,
+      // Otherwise whoever later takes that name could read the list. No user is ever deleted, so a check suffices.
+      check: (db, guest) => (personOf(db, guest.user) ? undefined : refuse(REASONS.unknownUser)),
+      apply(db, guest, { user }) {
+        const name = nameOf(db, guest.list);
+        if (!name) return refuse(REASONS.noMembers);
+        // The rule has checked this too, but the caller may have been dismissed since.
+        if (!isMember(db, guest.list, user)) return refuse(REASONS.notShared);
+        db.put('members', guest);
+        return db.put('memberships', { ...guest, name });
+      },
+    },
+    dismiss: {
+      about: 'Remove a member from a list, or leave it yourself',
+      ordering: 'forced',
+      predict: true,
+      args: member,
+      apply(db, leaver, { user }) {
+        if (leaver.list === COMMON_LIST) return refuse(REASONS.noMembers);
+        if (!isMember(db, leaver.list, user)) return refuse(REASONS.notShared);
+        if (membersOf(db, leaver.list).every((each) => each.user === leaver.user))
+          return refuse(REASONS.lastMember);
+        db.remove('members', leaver);
+        return db.remove('memberships', leaver);
       },
     },
     add: {
@@ -184,32 +240,49 @@ export const service = defineService({
     mark: {
       about: 'Mark a task as done or open',
       ordering: 'causal',
-      args: z.object({ list, id, done: z.boolean() }),
-      apply: (db, { done, ...key }) => db.patch('tasks', key, { done }),
+      args: ofTask.extend({ done: z.boolean() }),
+      apply: (db, { list, id, done }) => db.patch('tasks', { list, id }, { done }),
     },
     star: {
       about: 'Star a task for yourself',
       ordering: 'causal',
-      args: z.object({ list, id, starred: z.boolean() }),
-      apply: (db, { id, ...star }, { user }) => db.put('stars', { ...star, task: id, user }),
+      args: ofTask.extend({ starred: z.boolean() }),
+      apply: (db, { list, id, starred }, { user }) =>
+        db.put('stars', { list, task: id, user, starred }),
     },
     attach: {
       about: 'Attach a photo to a task',
       ordering: 'causal',
-      args: z.object({ list, id, photo, thumbnail }),
-      apply: (db, { id, ...row }) => db.put('photos', { ...row, task: id }),
+      args: ofTask.extend({ photo, thumbnail }),
+      apply: (db, { list, id, photo, thumbnail }) =>
+        db.put('photos', { list, task: id, photo, thumbnail }),
     },
     detach: {
       about: "Remove a task's photo",
       ordering: 'causal',
-      args: z.object({ list, id }),
+      args: ofTask,
       apply: (db, { list, id }) => db.remove('photos', { list, task: id }),
     },
     remove: {
-      about: 'Remove a task',
+      about: 'Hide a task until it is restored or purged',
       ordering: 'causal',
-      args: z.object({ list, id }),
-      apply: (db, key) => db.remove('tasks', key),
+      args: ofTask,
+      apply: (db, { list, id }) => db.patch('tasks', { list, id }, { removed: true }),
+    },
+    restore: {
+      about: 'Undo the removal of a task',
+      ordering: 'causal',
+      args: ofTask,
+      apply: (db, { list, id }) => db.patch('tasks', { list, id }, { removed: false }),
+    },
+    purge: {
+      about: 'Delete a removed task for good, unless it was restored',
+      ordering: 'forced',
+      predict: true,
+      args: ofTask,
+      apply(db, { list, id }) {
+        if (taskOf(db, { list, id })?.removed) db.remove('tasks', { list, id });
+      },
     },
     take: {
       about: 'Take on a task that nobody else has taken',
@@ -217,12 +290,12 @@ export const service = defineService({
       ordering: 'forced',
       // The page shows the likely result until the cluster has decided.
       predict: true,
-      args: z.object({ list, id }),
-      apply(db, key, { user }) {
-        const task = taskOf(db, key);
-        if (!task) return refuse('This task was removed.');
-        if (task.assignee && task.assignee !== user) return refuse('This task is already taken.');
-        return db.patch('tasks', key, { assignee: user });
+      args: ofTask,
+      apply(db, { list, id }, { user }) {
+        const task = taskOf(db, { list, id });
+        if (!task || task.removed) return refuse(REASONS.removed);
+        if (task.assignee && task.assignee !== user) return refuse(REASONS.taken);
+        return db.patch('tasks', { list, id }, { assignee: user });
       },
     },
     rename: {
@@ -230,7 +303,8 @@ export const service = defineService({
       ordering: 'forced',
       predict: true,
       args: z.object({ nickname }),
-      apply: (db, { nickname }, { user }) => db.put('people', { user, nickname }),
+      apply: (db, { nickname }, { user, timeMs }) =>
+        db.put('people', { user, nickname, chosenAtMs: timeMs }),
     },
   },
   authorize(db, { call, user }) {
@@ -239,11 +313,15 @@ export const service = defineService({
       'list' in call.args &&
       !isMember(db, String(call.args.list), user)
     )
-      return refuse('This list is not shared with you.');
-    if (call.operation !== 'add' && call.operation !== 'remove') return undefined;
+      return refuse(REASONS.notShared);
+    if (
+      call.operation !== 'add' &&
+      call.operation !== 'remove' &&
+      call.operation !== 'restore' &&
+      call.operation !== 'purge'
+    )
+      return undefined;
     const task = taskOf(db, call.args);
-    return task && task.author !== user
-      ? refuse(`This task belongs to ${task.author}.`)
-      : undefined;
+    return task && task.author !== user ? refuse(REASONS.notAuthor) : undefined;
   },
 });

@@ -15,6 +15,8 @@ const PREFERENCES = {
   'remote.retry-on-abort': false,
 };
 
+const ENTER = '\uE007';
+
 type Incoming =
   | { readonly type: 'success'; readonly id: number; readonly result: unknown }
   | { readonly type: 'error'; readonly id: number; readonly message: string }
@@ -29,7 +31,19 @@ type Evaluated<Value> =
 
 type Send = <Result>(method: string, params: object) => Promise<Result>;
 
-export async function launchFirefox({ program, profile, onException }: Launch): Promise<Browser> {
+/** A tab that a test can use as a person does. */
+export interface InputTab extends Tab {
+  click(x: number, y: number, count: number): Promise<unknown>;
+  /** A line break presses Enter. */
+  type(text: string): Promise<unknown>;
+  resize(viewport: { width: number; height: number }): Promise<unknown>;
+}
+
+export interface Firefox extends Browser {
+  newTab(): Promise<InputTab>;
+}
+
+export async function launchFirefox({ program, profile, onException }: Launch): Promise<Firefox> {
   mkdirSync(profile, { recursive: true });
   const lines = Object.entries(PREFERENCES).map(([name, on]) => `user_pref("${name}", ${on});\n`);
   writeFileSync(join(profile, 'user.js'), lines.join(''));
@@ -69,7 +83,7 @@ async function openSession(url: string, onException: Launch['onException']): Pro
     if (incoming.type === 'event') {
       const { type, level, text } = incoming.params;
       // Firefox reports a failed connection in the same way as an exception.
-      if (type === 'javascript' && level === 'error' && !text.includes('ws://')) onException(text);
+      if (type === 'javascript' && level === 'error' && !/wss?:\/\//.test(text)) onException(text);
       return;
     }
     if (incoming.type === 'success') open.get(incoming.id)?.resolve(incoming.result);
@@ -88,14 +102,35 @@ async function openSession(url: string, onException: Launch['onException']): Pro
         (error) => error && reject(error),
       );
     });
-  await send('session.new', { capabilities: {} });
+  // Tests make their own certificates.
+  await send('session.new', { capabilities: { alwaysMatch: { acceptInsecureCerts: true } } });
   await send('session.subscribe', { events: ['log.entryAdded'] });
   return send;
 }
 
-async function openTab(send: Send): Promise<Tab> {
+async function openTab(send: Send): Promise<InputTab> {
   const { context } = await send<{ context: string }>('browsingContext.create', { type: 'tab' });
+  const perform = (type: string, actions: readonly object[]) =>
+    send('input.performActions', { context, actions: [{ type, id: type, actions }] });
+  const press = ['pointerDown', 'pointerUp'].map((type) => ({ type, button: 0 }));
   return {
+    click: (x, y, count) =>
+      perform('pointer', [
+        { type: 'pointerMove', x, y },
+        ...Array.from({ length: count }, () => press).flat(),
+      ]).then(
+        // Otherwise a quick next click would count as a further click of this one.
+        () => send('input.releaseActions', { context }),
+      ),
+    type: (text) =>
+      perform(
+        'key',
+        Array.from(text.replaceAll('\n', ENTER)).flatMap((value) => [
+          { type: 'keyDown', value },
+          { type: 'keyUp', value },
+        ]),
+      ),
+    resize: (viewport) => send('browsingContext.setViewport', { context, viewport }),
     goto: (url) => send('browsingContext.navigate', { context, url, wait: 'complete' }),
     reload: () => send('browsingContext.reload', { context, wait: 'complete' }),
     async evaluate<Value>(expression: string) {

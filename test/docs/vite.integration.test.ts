@@ -120,7 +120,7 @@ describe('the application of `hearsay new --app`', () => {
     page.evaluate(`caches.open('workbox-precache-v2-' + origin + '/')
       .then((cache) => cache.keys()).then((requests) => requests.map(({ url }) => url))`);
   const logIn = (user: string): Promise<void> => enter('Name', user);
-  const allSent = (): Promise<void> => page.getByText('connected, 0 pending').waitFor();
+  const allSent = (): Promise<void> => page.getByText('Up to date').waitFor();
 
   before(async function () {
     if (executablePath === undefined || !existsSync(PWA_PLUGIN)) return this.skip();
@@ -158,7 +158,7 @@ describe('the application of `hearsay new --app`', () => {
     await logIn('ann');
     await page.getByText('Star', { exact: true }).waitFor();
     await page.getByText('Remove').click();
-    await page.getByText('This task belongs to Zoë; 東京.').waitFor();
+    await page.getByText('“Milk” was not saved. Only its author can remove a task.').waitFor();
     await page.getByLabel('Milk').waitFor();
     await project.typeFrom(RECIPE, 'npx hearsay sql');
   });
@@ -176,13 +176,15 @@ describe('the application of `hearsay new --app`', () => {
   });
 
   it('shows a refused edit, saves its text, and sends it again', async () => {
-    await page.getByText('Not saved').click();
-    await page.getByText(/^remove \{\s+"list"/).waitFor();
+    await page.getByText('Details').click();
+    await page.getByText(/remove \{\s+"list"/).waitFor();
     const [file] = await Promise.all([
       page.waitForEvent('download'),
       page.getByText('Save the text').click(),
     ]);
-    expect(readFileSync(await file.path(), 'utf8')).to.match(/^list: everyone\nid: \S+\n$/);
+    expect(readFileSync(await file.path(), 'utf8')).to.match(
+      /^list: everyone\nid: \S+\ntitle: Milk\n$/,
+    );
     await sendUpdate(page, () => page.getByText('Retry').click());
     await page.getByText('Dismiss').click();
     await page.getByText('Not saved').waitFor({ state: 'detached' });
@@ -269,7 +271,7 @@ describe('the application of `hearsay new --app`', () => {
 
     await page.getByLabel('Milk').click();
     await enter('New task', 'Tea');
-    await page.getByText('offline, 2 pending').waitFor();
+    await page.getByText('Offline, with 2 changes').waitFor();
     expect(await titles()).to.deep.equal(['Milk', 'Bread', 'Tea']);
 
     await page.context().clearCookies();
@@ -296,7 +298,7 @@ describe('the application of `hearsay new --app`', () => {
       .setInputFiles({ name: 'bed.png', mimeType: 'image/png', buffer });
     await page.locator('li img').waitFor();
     await enter('Colleague', 'ann');
-    await page.getByText('offline, 7 pending').waitFor();
+    await page.getByText('Offline, with 7 changes').waitFor();
     await page.getByRole('link', { name: 'Everyone' }).click();
     await page.reload();
     await link.click();
@@ -306,8 +308,11 @@ describe('the application of `hearsay new --app`', () => {
     await allSent();
     expect(await page.getByRole('alert').count()).to.equal(0);
 
+    const address = page.url();
     await page.getByText('Log out').click();
     await logIn('dan');
+    await allSent();
+    await page.goto(address);
     await page.getByText('This list is not shared with you.').waitFor();
     await page.getByRole('link', { name: 'Everyone' }).click();
     await page.getByText('Log out').click();
@@ -349,7 +354,7 @@ describe('the application of `hearsay new --app`', () => {
     const steps = ['One', 'Two', 'Three', 'Four', 'Five'];
     for (const title of steps) await enter('New task', title);
     await page.getByLabel('Tea').click();
-    await page.getByText('offline, 6 pending').waitFor();
+    await page.getByText('Offline, with 6 changes').waitFor();
     const all = ['Milk', 'Bread', 'Tea', ...steps];
     const oldFiles = await storedFiles();
 
@@ -361,15 +366,15 @@ describe('the application of `hearsay new --app`', () => {
     );
     edit('service.ts', "'title as author'", "'note as author'");
     await project.type('npx vite build');
-    // Without a session, the page gets the new build but cannot send its edits.
-    await page.context().clearCookies();
+    // Without a token, the page gets the new build but cannot send its edits.
+    await page.context().route('**/auth/token', (route) => route.abort());
     await serveBuild();
     await page.reload();
     await page.getByRole('button', { name: 'Reload' }).click();
-    await page.getByText('unauthorized, 6 pending').waitFor();
+    await page.getByText('Offline, with 6 changes').waitFor();
     await page.context().setOffline(true);
     await page.reload();
-    await page.getByText('offline, 6 pending').waitFor();
+    await page.getByText('Offline, with 6 changes').waitFor();
     await page
       .getByText('plain')
       .nth(all.length - 1)
@@ -377,7 +382,7 @@ describe('the application of `hearsay new --app`', () => {
     expect(await titles()).to.deep.equal(all);
 
     await page.context().setOffline(false);
-    await logIn('ann');
+    await page.context().unrouteAll();
     await allSent();
     await page.getByText('Log out').click();
     await logIn('bob');

@@ -1,6 +1,6 @@
 import { useSyncExternalStore } from 'react';
-import { COMMON_LIST } from '../service.ts';
-import { useQuery, useUpdate } from './store.ts';
+import { COMMON_LIST, REASONS } from '../service.ts';
+import { useQuery, useStore, useUpdate } from './store.ts';
 import { newId, TextForm } from './text-form.tsx';
 
 function onHashChange(listener: () => void) {
@@ -22,7 +22,7 @@ function ListLink({ list, name }: { list: string; name: string }) {
   const { value: tasks } = useQuery('list', { list });
   return (
     <a href={linkTo(list)} aria-current={list === useOpenList()}>
-      {name} {tasks && `(${tasks.filter(({ done }) => !done).length})`}
+      {name} {tasks && `(${tasks.filter(({ done, removed }) => !done && !removed).length})`}
     </a>
   );
 }
@@ -50,8 +50,19 @@ export function MyLists() {
 
 export function Members({ list }: { list: string }) {
   const { value: members } = useQuery('members', list === COMMON_LIST ? 'skip' : { list });
-  const invite = useUpdate('invite');
+  const { value: people = [] } = useQuery('people');
+  const me = useStore()?.user;
+  const [invite, dismiss] = [useUpdate('invite'), useUpdate('dismiss')];
   if (members === undefined) return null;
+  function problemOf(name: string) {
+    if (members?.some(({ user }) => user === name)) return `${name} is a member already.`;
+    return people.some(({ user }) => user === name) ? null : REASONS.unknownUser;
+  }
+  async function leave(user: string) {
+    if (!confirm('Leave this list? Only a member can invite you again.')) return;
+    await dismiss({ list, user });
+    location.hash = linkTo(COMMON_LIST);
+  }
   return (
     <section>
       <p>Shared by {members.map(({ user }) => user).join(', ')}</p>
@@ -59,8 +70,29 @@ export function Members({ list }: { list: string }) {
         placeholder="Colleague"
         action="Invite"
         maxLength={64}
+        problemOf={problemOf}
         onText={(user) => invite({ list, user })}
       />
+      {members.length > 1 && (
+        <p className="buttons">
+          {members.map(({ user }) =>
+            user === me ? (
+              <button key={user} onClick={() => void leave(user)}>
+                Leave the list
+              </button>
+            ) : (
+              <button
+                key={user}
+                onClick={() =>
+                  confirm(`Remove ${user} from this list?`) && void dismiss({ list, user })
+                }
+              >
+                Remove {user}
+              </button>
+            ),
+          )}
+        </p>
+      )}
     </section>
   );
 }

@@ -14,7 +14,8 @@ export function Nickname() {
   const [draft, setDraft] = useState<string | null>(null);
   // The refusal may arrive days later, so it comes from the store's list and not from a promise.
   const refusals = failed.filter((update) => update.operation === 'rename').filter(nicknameIssue);
-  const refused = refusals.at(-1);
+  // A nickname that was chosen later ends the matter, also one from another device.
+  const refused = refusals.findLast(({ timeMs }) => timeMs >= (me?.chosenAtMs ?? 0));
   const asked = pending.findLast((update) => update.operation === 'rename');
 
   function edit(text: string) {
@@ -38,7 +39,11 @@ export function Nickname() {
         onChange={({ target }) => edit(target.value)}
       />
       <button>{asked ? 'Saving…' : 'Save'}</button>
-      {refused && <p role="alert">This nickname {nicknameIssue(refused)?.message}.</p>}
+      {refused && (
+        <p role="alert">
+          This nickname is already taken.{me?.nickname && ` Yours is still ${me.nickname}.`}
+        </p>
+      )}
     </form>
   );
 }

@@ -35,13 +35,13 @@ function Transfer({ state, progress, error }: ReturnType<typeof useFile>) {
 }
 
 interface PhotoProps {
-  list: string;
-  id: string;
+  task: { list: string; id: string; title: string };
   photo: FileReference | null;
   thumbnail: FileReference | null;
 }
 
-export function Photo({ list, id, photo, thumbnail }: PhotoProps) {
+export function Photo({ task, photo, thumbnail }: PhotoProps) {
+  const { list } = task;
   const store = useStore();
   const input = useRef<HTMLInputElement>(null);
   const [failure, setFailure] = useState<Error | null>(null);
@@ -55,11 +55,11 @@ export function Photo({ list, id, photo, thumbnail }: PhotoProps) {
     const add = (blob: Blob) => addFile(store, blob, 'ofList', { list });
     // Files are sent in the order in which they were added.
     const preview = await add(await thumbnailOf(chosen));
-    await store.update('attach', { list, id, thumbnail: preview, photo: await add(chosen) });
+    await store.update('attach', { ...task, thumbnail: preview, photo: await add(chosen) });
   }
   function detach() {
     setEnlarged(false);
-    store?.update('detach', { list, id }).catch(setFailure);
+    store?.update('detach', task).catch(setFailure);
   }
   return (
     <>

@@ -1,45 +1,43 @@
-import { nicknameIssue } from './nickname.tsx';
-import { useStatus, useStore } from './store.ts';
+import { Refusals } from './refusals.tsx';
+import { useStatus } from './store.ts';
 
-/** A file with an update's arguments, so that the user can keep what they wrote. */
-function fileOf(args: object) {
-  const lines = Object.entries(args).map(
-    ([name, value]) => `${name}: ${typeof value === 'string' ? value : JSON.stringify(value)}\n`,
-  );
-  return new Blob(lines, { type: 'text/plain;charset=utf-8' });
+export const changes = (count: number) => (count === 1 ? '1 change' : `${count} changes`);
+
+/** Counts the updates and files that only this device has. */
+export function useUnsent() {
+  const { pending, files } = useStatus();
+  return pending.length + (files?.unsent.length ?? 0);
 }
 
-function save(operation: string, args: object) {
-  const href = URL.createObjectURL(fileOf(args));
-  Object.assign(document.createElement('a'), { href, download: `${operation}.txt` }).click();
-}
-
-export function Status() {
-  const { connection, pending, failed: allFailed, files, error } = useStatus();
-  // The nickname's form shows its own refusals.
-  const failed = allFailed.filter((update) => !nicknameIssue(update));
-  const store = useStore();
-  // An edit of a refused task needs that task, so the order matters.
-  async function retryAll() {
-    for (const { id } of failed) await store?.retry(id);
+function stateOf(connection: ReturnType<typeof useStatus>['connection'], unsent: number) {
+  switch (connection) {
+    case 'connected':
+      return unsent === 0 ? 'Up to date' : `Saving ${changes(unsent)}…`;
+    case 'offline':
+      return unsent === 0 ? 'Offline' : `Offline, with ${changes(unsent)} to send`;
+    case 'unauthorized':
+      return 'Your login is not accepted. Log out, and log in again.';
+    default:
+      return 'Opening…';
   }
+}
+
+/** Stays at the top of the screen, however long the list is. */
+export function Status() {
+  const { connection, error } = useStatus();
+  const unsent = useUnsent();
   return (
-    <footer>
-      <p role="status">{`${connection}, ${pending.length + (files?.unsent.length ?? 0)} pending`}</p>
-      {error && <p role="alert">{error.message}</p>}
-      {failed.map(({ id, operation, args, outcome, message }) => (
-        <aside key={id}>
-          <p role="alert">{message}</p>
-          <details>
-            <summary>{outcome === 'refused' ? 'Not saved' : 'Perhaps not saved'}</summary>
-            <pre>{`${operation} ${JSON.stringify(args, null, 2)}`}</pre>
-          </details>
-          <button onClick={() => void store?.retry(id)}>Retry</button>{' '}
-          <button onClick={() => save(operation, args)}>Save the text</button>{' '}
-          <button onClick={() => void store?.dismiss(id)}>Dismiss</button>
-        </aside>
-      ))}
-      {failed.length > 1 && <button onClick={() => void retryAll()}>Retry all</button>}
-    </footer>
+    <header>
+      <p role="status" className={connection}>
+        {stateOf(connection, unsent)}
+      </p>
+      {error && connection !== 'unauthorized' && (
+        <details>
+          <summary role="alert">Some changes may not be saved.</summary>
+          <pre>{error.message}</pre>
+        </details>
+      )}
+      {connection !== 'unauthorized' && <Refusals />}
+    </header>
   );
 }

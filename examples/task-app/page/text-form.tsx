@@ -7,14 +7,19 @@ interface TextFormProps {
   placeholder: string;
   action: string;
   maxLength: number;
+  /** Returns why a text cannot be sent, or null. */
+  problemOf?: (text: string) => string | null;
   onText: (text: string) => Promise<unknown>;
 }
 
-export function TextForm({ placeholder, action, maxLength, onText }: TextFormProps) {
+export function TextForm({ placeholder, action, maxLength, problemOf, onText }: TextFormProps) {
   const [text, setText] = useState('');
+  const [wasTried, setWasTried] = useState(false);
+  const problem = problemOf?.(text.trim()) ?? null;
   function submit(event: SubmitEvent) {
     event.preventDefault();
-    if (text.trim() === '') return;
+    setWasTried(problem !== null);
+    if (text.trim() === '' || problem !== null) return;
     setText('');
     // If the device cannot store the update, the text returns and the status shows the reason.
     onText(text.trim()).catch(() => setText(text));
@@ -26,9 +31,14 @@ export function TextForm({ placeholder, action, maxLength, onText }: TextFormPro
         required
         maxLength={maxLength}
         value={text}
-        onChange={({ target }) => setText(target.value)}
+        aria-invalid={wasTried && problem !== null}
+        onChange={({ target }) => {
+          setText(target.value);
+          setWasTried(false);
+        }}
       />
       <button>{action}</button>
+      {wasTried && problem && <p role="alert">{problem}</p>}
     </form>
   );
 }

@@ -25,6 +25,8 @@ interface NginxInit {
   readonly port?: number;
   /** More configuration, such as a `server` for a page. It can use `:PORT`, public.pem and public.key. */
   readonly more?: string;
+  /** Further locations beside the sub-path. */
+  readonly locations?: string;
 }
 
 export interface Nginx {
@@ -40,7 +42,7 @@ export interface Nginx {
 }
 
 export async function startNginx(init: NginxInit): Promise<Nginx> {
-  const { frontends, path = '', port = await reservePort(), more = '' } = init;
+  const { frontends, path = '', port = await reservePort(), more = '', locations = '' } = init;
   const folder = await mkdtemp(join(tmpdir(), 'hearsay-nginx-'));
   const authority = await makeAuthority('proxy authority');
   const { cert, key } = await makeCertificate(authority);
@@ -50,7 +52,8 @@ export async function startNginx(init: NginxInit): Promise<Nginx> {
     )
     .replace('listen 443', `listen 127.0.0.1:${port}`)
     .replaceAll(/\/etc\/hearsay|\/var\/log\/nginx/g, folder)
-    .replaceAll('location /', `location ${path}/`);
+    .replaceAll('location /', `location ${path}/`)
+    .replace(/}\s*$/, () => `${locations} }`);
   const spools = ['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi']
     .map((kind) => `${kind}_temp_path spool;`)
     .join(' ');

@@ -16,6 +16,8 @@ export const executablePath = findProgram('chromium', 'chromium-browser', 'googl
 /** The same engine without windows, which opens a page in less than half the CPU time. */
 export const headlessPath = findProgram('chromium-headless-shell') ?? executablePath;
 
+export const firefoxPath = findProgram('firefox', 'firefox-esr');
+
 /** What a browser asks the world by itself is left out: nothing but the page is wanted. */
 export const ARGUMENTS = [
   '--disable-background-networking',

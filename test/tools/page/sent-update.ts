@@ -1,8 +1,8 @@
-/** For pages that show their store's status as in "connected, 2 pending". */
+/** For pages that show their store's status as in "connected, 2 pending" or "Saving 2 changes". */
 
 import type { Page } from 'playwright-core';
 
-const IS_PENDING = String.raw`/, [1-9]\d* pending/.test(document.body.textContent)`;
+const IS_PENDING = String.raw`/, [1-9]\d* pending|Saving \d/.test(document.body.textContent)`;
 
 /**
  * Runs an action that makes one update, and waits until the update has ended. A query shows an update before it is

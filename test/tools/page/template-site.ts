@@ -1,0 +1,131 @@
+/** Deploys the application of `hearsay new --app` as docs/coding/vite.md says: three replicas, the login server, and TLS. */
+
+import { type ChildProcess, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { readFileSync } from 'node:fs';
+import { expect } from 'chai';
+import { reservePort } from '../../../lab/processes/ports.js';
+import { until } from '../../../lab/processes/until.js';
+import type { BackupClient } from '../../../src/client/api.js';
+import { connect, createToken } from '../../../src/index.js';
+import { type Nginx, startNginx } from '../../integration/support/nginx.js';
+import { installPacked, linkPackages, PACKAGE } from '../../tooling/packed.js';
+import { ProjectCopy } from '../../tooling/project-copy.js';
+import { Cable } from './cable.js';
+
+export const PASSWORD = 'horse';
+
+/** A page learns of the end of its session when its token expires. */
+const TOKEN_SECONDS = 10;
+
+export class TemplateSite {
+  readonly project = new ProjectCopy([]);
+  cable!: Cable;
+  #frontends: string[] = [];
+  #cluster: ChildProcess | undefined;
+  #login: ChildProcess | undefined;
+  #nginx: Nginx | undefined;
+  readonly #clients: BackupClient[] = [];
+
+  get url(): string {
+    return `https://127.0.0.1:${this.cable.port}`;
+  }
+
+  async deploy(): Promise<void> {
+    const { project } = this;
+    const textOf = (file: string): string => readFileSync(project.path(file), 'utf8');
+    const hearsay = await installPacked(project);
+    await this.#run(hearsay, 'new', 'tasks', '--app');
+    const { dependencies, devDependencies } = JSON.parse(textOf('tasks/package.json')) as Record<
+      string,
+      object
+    >;
+    linkPackages(project, Object.keys({ ...dependencies, ...devDependencies }));
+    await this.#run(hearsay, 'key', 'make', 'login.key');
+    const built = await project.run(
+      process.execPath,
+      ['../node_modules/vite/bin/vite.js', 'build'],
+      { cwd: project.path('tasks') },
+    );
+    expect(built.status, built.stderr).to.equal(0);
+
+    this.cable = await Cable.open();
+    const access = ['--token-key', 'login.key', '--allow-origin', this.url];
+    const up = ['up', '2', '3', '--no-client', '--data', 'data', '--service', 'tasks/service.ts'];
+    const [cluster, said] = await this.#spawn([hearsay, ...up, ...access], /^ready$/m);
+    this.#cluster = cluster;
+    this.#frontends = said.match(/(?<=^fe-\d pid \d+ )\S+/gm) ?? [];
+
+    const port = await reservePort();
+    const server = textOf(`${PACKAGE}/examples/login-server.js`);
+    project.write(
+      'login.mjs',
+      server
+        .replaceAll('3000', String(port))
+        .replace('ttlSeconds: 300', `ttlSeconds: ${TOKEN_SECONDS}`),
+    );
+    project.write('accounts.jsonl', '');
+    await this.endSessions();
+    this.#nginx = await startNginx({
+      frontends: this.#frontends,
+      path: '/db',
+      locations: `location /auth/ { proxy_pass http://127.0.0.1:${port}; }
+        location / {
+          types { text/html html; text/css css; text/javascript js; application/wasm wasm; }
+          root ${project.path('tasks/dist')}; try_files $uri /index.html;
+        }`,
+    });
+    this.cable.target = this.#nginx.port;
+  }
+
+  addAccount(user: string): Promise<void> {
+    return this.#run('login.mjs', user, PASSWORD);
+  }
+
+  /** Starts the login server again, which logs everybody out. */
+  async endSessions(): Promise<void> {
+    await stop(this.#login);
+    [this.#login] = await this.#spawn(['login.mjs'], /http:/);
+  }
+
+  /** Connects past the cable. */
+  async connect(user: string, role: 'user' | 'admin' = 'user'): Promise<BackupClient> {
+    const token = await createToken({
+      keyFile: this.project.path('login.key'),
+      user,
+      role,
+      ttlSeconds: 3600,
+    });
+    const client = (await connect(this.#frontends, { token })) as BackupClient;
+    this.#clients.push(client);
+    return client;
+  }
+
+  async close(): Promise<void> {
+    await Promise.all(this.#clients.map((client) => client.close()));
+    this.cable?.close();
+    await Promise.all([stop(this.#login), stop(this.#cluster), this.#nginx?.stop()]);
+    this.project.remove();
+  }
+
+  async #run(...words: string[]): Promise<void> {
+    const { status, stderr } = await this.project.run(process.execPath, words);
+    expect(status, stderr).to.equal(0);
+  }
+
+  async #spawn(words: string[], ready: RegExp): Promise<[ChildProcess, output: string]> {
+    const child = spawn(process.execPath, words, { cwd: this.project.folder });
+    let output = '';
+    for (const stream of [child.stdout, child.stderr])
+      stream.on('data', (text) => (output += text));
+    await until(words.join(' '), async () => {
+      expect(child.exitCode, output).to.equal(null);
+      return ready.test(output);
+    });
+    return [child, output];
+  }
+}
+
+async function stop(child: ChildProcess | undefined): Promise<void> {
+  if (child?.kill() === true) await once(child, 'close');
+}
