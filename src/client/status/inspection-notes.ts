@@ -39,13 +39,44 @@ export const inspectableIn = (status: ClusterStatus): string[] =>
 /** Tells two starts of one replica apart. */
 const START_LENGTH = 3;
 
+/** A view that knows the order of the starts names them itself. */
+export type LabelledInspection = Inspection & { readonly label?: (origin: string) => string };
+
 /** Names an origin `rm-1`, or `rm-1~3fa` if the inspection has several starts of that replica. */
-export function labelOf({ origins }: Pick<Inspection, 'origins'>, origin: string): string {
+export function labelOf(
+  { origins, label }: Pick<LabelledInspection, 'origins' | 'label'>,
+  origin: string,
+): string {
+  if (label !== undefined) return label(origin);
   if (isReservedOrigin(origin as Origin)) return withScreenNames(origin);
   const name = nameOf(origin as Origin);
   const hasTwin = origins.some((other) => other !== origin && nameOf(other as Origin) === name);
   const start = origin.indexOf('~');
   return hasTwin ? name + origin.slice(start, start + 1 + START_LENGTH) : name;
+}
+
+/** Gives an inspection these columns. In a new column, the replica and its peers hold the count in `finals`, or nothing. */
+export function withColumns(
+  inspection: Inspection,
+  origins: readonly string[],
+  finals?: ReadonlyMap<string, number>,
+): Inspection {
+  const wide = (counts: Counts, absent?: typeof finals): Counts =>
+    origins.map((origin) => counts[inspection.origins.indexOf(origin)] ?? absent?.get(origin) ?? 0);
+  const rows = <Row extends { prev: Counts }>({ total, items }: Excerpt<Row>): Excerpt<Row> => ({
+    total,
+    items: items.map((row) => ({ ...row, prev: wide(row.prev) })),
+  });
+  return {
+    ...inspection,
+    origins,
+    replicaTimestamp: wide(inspection.replicaTimestamp, finals),
+    valueTimestamp: wide(inspection.valueTimestamp, finals),
+    table: inspection.table.map((row) => ({ ...row, timestamp: wide(row.timestamp, finals) })),
+    requests: rows(inspection.requests),
+    early: rows(inspection.early),
+    log: rows(inspection.log),
+  };
 }
 
 export function sectionsOf(inspection: Inspection): InspectionSection[] {

@@ -3,7 +3,7 @@
 import { jsonIn, orElse } from '../../base/or-else.js';
 import { readJson } from '../../platform/runtime/read-json.js';
 import type { Row } from './cells.js';
-import { type Field, type Input, type Part, type Schema, valueText } from './fields.js';
+import { type Field, type Input, type Part, type Schema, valueOf, valueText } from './fields.js';
 
 /** The examples of the built-in services, by argument. The page asks the film service for its first film. */
 const BUILT_IN: Readonly<Record<string, Readonly<Record<string, unknown>>>> = {
@@ -96,8 +96,11 @@ export function inputOf(field: Field, value: unknown): Input {
   if ('parts' in field)
     return field.parts().map(([name, part]) => inputOf(part, (whole as Row)[name]));
   const text = valueText(value);
-  if (field.kind === 'moment')
-    return orElse(() => new Date(text).toISOString().replace(/(?:\.000)?Z$/, ''), '');
+  if (field.kind === 'moment') {
+    // A time with an offset, or with more digits than the browser's field has, stays a text.
+    const local = text.replace(/Z$/, '');
+    return valueOf(field, local, []) === text ? local : text;
+  }
   if (field.kind !== 'json' || field.schema.type === 'object') return text;
   return orElse(() => readJson(text).kind === 'text', false) ? text : JSON.stringify(value);
 }

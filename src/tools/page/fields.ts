@@ -1,6 +1,7 @@
 /** Turns the JSON Schema of an argument into the field of a form, and the field's input into the argument. */
 
 import { HearsayError } from '../../base/errors.js';
+import { orElse } from '../../base/or-else.js';
 import { placeOf } from '../../base/text/phrases.js';
 import { readJson } from '../../platform/runtime/read-json.js';
 
@@ -147,11 +148,29 @@ export function valueOf(field: Field, input: Input, path: Path): unknown {
   return Object.fromEntries(entries.filter(([, value]) => value !== undefined));
 }
 
-function typedValue({ kind, isRequired }: Field, text: string, path: Path): unknown {
-  if (text === '') return isRequired && (kind === 'text' || kind === 'json') ? '' : undefined;
+/** Whether the browser's field for a date, or for a date and time, can show this text. Otherwise it would look empty. */
+export function fitsPicker({ kind }: Field, text: string): boolean {
+  const form =
+    kind === 'date' ? /^\d{4}-\d\d-\d\d$/ : /^\d{4}-\d\d-\d\dT\d\d:\d\d(:\d\d(\.\d{1,3})?)?$/;
+  const day = new Date(kind === 'date' ? text : `${text}Z`).toJSON() as string | null;
+  return form.test(text) && day?.slice(0, 10) === text.slice(0, 10);
+}
+
+/** The browser's field has no zone, and omits the digits that are 0. The schema may want a fixed number of digits. */
+function momentOf({ pattern = '' }: Schema, text: string): string {
+  const seconds = /T\d\d:\d\d$/.test(text) ? `${text}:00` : text;
+  const fraction = seconds.includes('.') ? seconds : `${seconds}.`;
+  const spellings = [seconds, ...[23, 26, 29].map((length) => fraction.padEnd(length, '0'))];
+  const isValid = (each: string): boolean =>
+    orElse(() => new RegExp(pattern).test(`${each}Z`), false);
+  return `${spellings.find(isValid) ?? seconds}Z`;
+}
+
+function typedValue(field: Field, text: string, path: Path): unknown {
+  const { kind, schema } = field;
+  if (text === '') return kind === 'text' || kind === 'json' ? '' : undefined;
   if (kind === 'text' || kind === 'date') return text;
-  // The browser's field has no zone, and omits seconds that are 0.
-  if (kind === 'moment') return `${text}${/T\d\d:\d\d$/.test(text) ? ':00' : ''}Z`;
+  if (kind === 'moment') return fitsPicker(field, text) ? momentOf(schema, text) : text;
   const reading = readJson(text);
   if (reading.kind !== 'mistake') return reading.kind === 'value' ? reading.value : text;
   const message = reading.problem;

@@ -8,10 +8,14 @@ import { argumentsOf } from './model.js';
 const WATCHED = ['motd', 'menu', 'orders', 'details'] as const;
 const RETRY_MS = 1000;
 
-/** Calls `onChange` for each new answer. The view then repeats that query. Returns a function that stops watching. */
+/**
+ * Calls `onChange` for each new answer, and every second for each query that `failed` returns. The view then repeats
+ * that query. Returns a function that stops watching.
+ */
 export function followShop(
   client: Pick<Client, 'watchQuery'>,
   onChange: (question: Question) => void,
+  failed: () => readonly Question[],
 ): () => void {
   const stopper = new AbortController();
   const { signal } = stopper;
@@ -29,5 +33,9 @@ export function followShop(
     }
   }
   for (const question of WATCHED) void follow(question);
-  return () => stopper.abort();
+  const timer = setInterval(() => failed().forEach((question) => onChange(question)), RETRY_MS);
+  return () => {
+    stopper.abort();
+    clearInterval(timer);
+  };
 }

@@ -2,10 +2,11 @@
  * The shop of the terminal client and the page, as an immutable value. The model decides what may be ordered
  * and what each reply means. The views add cursors and text fields, and send the requests.
  *
- * An order needs the service's price for exactly this cart. Only one update runs at a time. A failed order
- * leaves the cart unchanged.
+ * An order needs the service's price for exactly this cart, and carries that total. Only one update runs at a time. A
+ * failed order leaves the cart unchanged.
  */
 
+import { type ArgumentIssue, type ErrorCode, mayRetryRequest } from '../../base/errors.js';
 import { NOT_SENT } from '../../base/text/phrases.js';
 import type { Arguments, OperationDescription } from '../../wire/messages.js';
 import {
@@ -20,10 +21,12 @@ import {
   type Question,
   withAnswer,
 } from './answers.js';
-import { pounds } from './money.js';
+import { pounds, readPounds } from './money.js';
 
 /** The service's limit for one dish in one order. */
 const QUANTITY_MAX = 99;
+/** The service's limit for a tip, in pence. */
+const TIP_MAX = 100_000;
 /** The shop lists only the newest orders. The `orders` query can return older ones. */
 const ORDERS_SHOWN = 100;
 /** After this many seconds, the notice explains why an update may be slow. */
@@ -66,15 +69,21 @@ export type Cart = ReadonlyMap<string, number>;
 /** An update, with the data needed to handle its reply. `kind` is its key in `ShopOperations`. */
 export type ShopUpdate =
   /** `arrival` says where and when the user gets the food. */
-  | { readonly kind: 'order'; readonly cart: Cart; readonly arrival: string }
+  | {
+      readonly kind: 'order';
+      readonly cart: Cart;
+      readonly total: number;
+      readonly arrival: string;
+    }
   | { readonly kind: 'cancel'; readonly orderId: number }
   | { readonly kind: 'register' };
 
 export interface Failure {
   readonly kind: 'failed';
-  readonly code: string;
+  readonly code: ErrorCode;
   readonly message: string;
   readonly definite: boolean;
+  readonly issues?: readonly ArgumentIssue[] | undefined;
 }
 
 export type Reply =
@@ -89,6 +98,10 @@ export interface Notice {
   readonly isSticky?: true;
   /** Set for an update that was not sent for lack of a majority. */
   readonly isObstacle?: true;
+  /** The query that has failed. Its next answer ends the notice. */
+  readonly question?: Question;
+  /** Set for a refused order, until the next bill shows the reason. */
+  readonly refusal?: { readonly message: string; readonly total: number };
 }
 
 /** Instructions in notices that depend on the controls of a view. */
@@ -102,10 +115,12 @@ export interface ShopModel {
   readonly answers: Partial<Answers>;
   /** The id of the latest request for each query that is still unanswered. */
   readonly asked: Readonly<Partial<Record<Question, number>>>;
+  /** The queries that have failed, and that a retry may answer. */
+  readonly failed: readonly Question[];
   readonly cart: Cart;
   /** The name of the chosen delivery, or null for the first. */
   readonly delivery: string | null;
-  /** In pence, or null while the typed text is not an amount. */
+  /** In pence, or null while the typed text is not a valid tip. */
   readonly tip: number | null;
   /** The update in progress, with its request id and its age. */
   readonly sent: (ShopUpdate & { readonly id: number; readonly seconds: number }) | null;
@@ -120,6 +135,7 @@ export type ShopChange = Partial<ShopModel>;
 export const EMPTY_SHOP: ShopModel = {
   answers: {},
   asked: {},
+  failed: [],
   cart: new Map(),
   delivery: null,
   tip: 0,
@@ -159,9 +175,35 @@ export function dishCount(quantities: Iterable<number>): string {
 export const shortageText = (left: number): string =>
   left === 0 ? 'sold out' : `only ${left} left`;
 
+/** Names the dishes whose stock is too low for a bill: `Steak Pie: only 3 left`. */
+export const shortagesOf = ({ items, short }: Cost): string[] =>
+  short.map(
+    ({ item, left }) =>
+      `${items.find((line) => line.item === item)?.name ?? item}: ${shortageText(left)}`,
+  );
+
+/** Removes the dishes that a new menu lacks from the cart, and reports a changed price of the others. */
+function followMenu(shop: ShopModel, menu: readonly Dish[]): ShopChange {
+  const dishOf = (item: string) => menu.find((dish) => dish.item === item);
+  const cart = new Map([...shop.cart].filter(([item]) => dishOf(item) !== undefined));
+  const changes = cartLines(shop).flatMap(({ dish: { item, name, price } }) => {
+    const now = dishOf(item)?.price ?? price;
+    return now === price ? [] : [`${name} now costs ${pounds(now)}, not ${pounds(price)}.`];
+  });
+  // The fate of an order matters more.
+  if (changes.length === 0 || shop.notice?.isSticky || shop.notice?.role === 'bad') return { cart };
+  return { cart, notice: { role: 'warning', text: changes.join(' ') } };
+}
+
 // The checkout
 
-export const INVALID_TIP = 'A tip is an amount in pounds like 1.50. Leave it empty for no tip.';
+export const INVALID_TIP = `A tip is an amount in pounds like 1.50, up to ${pounds(TIP_MAX)}. Leave it empty for no tip.`;
+
+/** Returns the tip in pence, or null if the service would reject it. */
+export function readTip(text: string): number | null {
+  const tip = readPounds(text);
+  return tip !== null && tip <= TIP_MAX ? tip : null;
+}
 
 /** Returns null until the delivery options have loaded. */
 export function chosenDelivery({ answers, delivery }: ShopModel): Delivery | null {
@@ -175,6 +217,17 @@ export const needsAddress = ({ delivery }: Delivery): boolean => delivery !== 'c
 export const billOf = ({ answers, asked }: ShopModel): Cost | null =>
   asked.cost === undefined ? (answers.cost ?? null) : null;
 
+/** Whether a view must query `cost` after a new menu. Other customers' orders leave most bills valid. */
+export function isBillOutdated(shop: ShopModel): boolean {
+  const bill = billOf(shop);
+  if (bill === null) return true;
+  return cartLines(shop).some(({ dish: { item, name, price, stock }, quantity }) => {
+    const line = bill.items.find((each) => each.item === item);
+    const left = bill.short.find((each) => each.item === item)?.left ?? quantity;
+    return line?.name !== name || line.price !== price || left !== Math.min(stock, quantity);
+  });
+}
+
 /** Returns the arguments of `cost` and `order`, or null while the order is incomplete. */
 function orderArguments(shop: ShopModel): Arguments | null {
   const { cart, tip } = shop;
@@ -186,6 +239,7 @@ function orderArguments(shop: ShopModel): Arguments | null {
 
 export type Checkout =
   | { readonly kind: 'ready'; readonly update: ShopUpdate; readonly args: Arguments }
+  | { readonly kind: 'short'; readonly shortages: readonly string[] }
   | {
       readonly kind:
         | 'busy'
@@ -204,12 +258,14 @@ export function checkoutOf(shop: ShopModel): Checkout {
   const bill = billOf(shop);
   const args = orderArguments(shop);
   if (bill === null || args === null) return { kind: 'no-price' };
+  const { total } = bill;
   const ready = (how: string, destination = {}): Checkout => {
+    if (bill.short.length > 0) return { kind: 'short', shortages: shortagesOf(bill) };
     const arrival = `${how} in about ${bill.delivery.minutes} min.`;
     return {
       kind: 'ready',
-      update: { kind: 'order', cart: shop.cart, arrival },
-      args: { ...args, ...destination },
+      update: { kind: 'order', cart: shop.cart, total, arrival },
+      args: { ...args, ...destination, total },
     };
   };
   if (!needsAddress(bill.delivery)) return ready('Collect it');
@@ -262,10 +318,11 @@ export function startQuery(
   question: Question,
   id: number,
 ): { change: ShopChange; args: Arguments | null } {
-  const change = { asked: { ...shop.asked, [question]: id } };
-  if (question !== 'cost') return { change, args: argumentsOf(question) };
-  const args = orderArguments(shop);
-  return { change: args === null ? withoutBill(shop) : change, args };
+  const failed = shop.failed.filter((each) => each !== question);
+  const args = question === 'cost' ? orderArguments(shop) : argumentsOf(question);
+  if (args === null)
+    return { change: { ...withoutBill(shop), failed, notice: noticeAfter(shop, question) }, args };
+  return { change: { asked: { ...shop.asked, [question]: id }, failed }, args };
 }
 
 /** Returns the query of request `id`, or undefined if a newer request has replaced it. */
@@ -284,11 +341,34 @@ export function finishQuery(
 ): ShopChange {
   const { [question]: _finished, ...asked } = shop.asked;
   const answers = reply.kind === 'value' ? withAnswer(shop.answers, question, reply.value) : null;
-  if (answers !== null) return { asked, answers };
+  if (answers !== null) {
+    const notice = noticeAfter(shop, question, answers.cost);
+    const { menu = [] } = answers;
+    return {
+      asked,
+      answers,
+      notice,
+      ...(question === 'menu' && followMenu({ ...shop, notice }, menu)),
+    };
+  }
   const reason = reply.kind === 'failed' ? reply.message : 'the answer cannot be shown here';
   const text = `No answer for ${QUESTION_NAMES[question]}: ${reason} (${reload})`;
-  const notice: Notice = shop.notice?.isSticky === true ? shop.notice : { role: 'bad', text };
-  return question === 'cost' ? { ...withoutBill(shop), notice } : { asked, notice };
+  const notice: Notice = shop.notice?.isSticky ? shop.notice : { role: 'bad', text, question };
+  const mayRetry = reply.kind === 'failed' && mayRetryRequest(reply.code);
+  const failed = mayRetry ? [...shop.failed, question] : shop.failed;
+  return { ...(question === 'cost' ? withoutBill(shop) : { asked }), notice, failed };
+}
+
+/** Ends the notice that a query has failed, or adds the reason to the notice of a refused order. */
+function noticeAfter({ notice }: ShopModel, question: Question, bill?: Cost): Notice | null {
+  if (notice?.question === question) return null;
+  if (question !== 'cost' || notice?.refusal === undefined) return notice;
+  // The service's message has short names and pence.
+  const { message, total } = notice.refusal;
+  const reasons = bill === undefined ? [] : shortagesOf(bill);
+  if (bill !== undefined && bill.total !== total)
+    reasons.push(`the total is now ${pounds(bill.total)}, not ${pounds(total)}`);
+  return { role: 'bad', text: notOrderedText(reasons.join('; ') || message) };
 }
 
 /** Drops the bill, which belongs to an earlier cart. */
@@ -343,10 +423,14 @@ export function finishUpdate(
   reply: Reply,
   instructions: Instructions,
 ): ShopChange {
+  if (reply.kind === 'failed' && update.kind === 'order' && reply.code === 'REFUSED') {
+    const refusal = { message: reply.message, total: update.total };
+    return { sent: null, notice: { role: 'bad', text: 'Not ordered.', refusal } };
+  }
   if (reply.kind === 'failed') {
     const notice: Notice = reply.definite
       ? { role: 'bad', text: refusalText(update, reply) }
-      : { role: 'warning', text: unknownOutcomeText(update, reply, instructions), isSticky: true };
+      : unknownOutcome(update, `${reply.code}: ${reply.message}`, instructions);
     return { sent: null, notice };
   }
   const notice: Notice = {
@@ -376,10 +460,13 @@ function successText(update: ShopUpdate, result: unknown): string {
   }
 }
 
+const notOrderedText = (reason: string): string =>
+  `Not ordered: ${reason}. Your cart is unchanged.`;
+
 function refusalText({ kind }: ShopUpdate, { message }: Failure): string {
   switch (kind) {
     case 'order':
-      return `Not ordered: ${message}. Your cart is unchanged.`;
+      return notOrderedText(message);
     case 'cancel':
       return `Not cancelled: ${message}.`;
     case 'register':
@@ -387,19 +474,24 @@ function refusalText({ kind }: ShopUpdate, { message }: Failure): string {
   }
 }
 
-function unknownOutcomeText(
+export const unknownOutcome = (
   update: ShopUpdate,
-  { code, message }: Failure,
-  { reload, checkOrders }: Instructions,
-): string {
-  const cause = `(${code}: ${message})`;
+  cause: string,
+  instructions: Instructions,
+): Notice => ({
+  role: 'warning',
+  text: `${unknownOutcomeText(update, instructions)} (${cause})`,
+  isSticky: true,
+});
+
+function unknownOutcomeText(update: ShopUpdate, { reload, checkOrders }: Instructions): string {
   switch (update.kind) {
     case 'order':
-      return `It is not known whether the order was placed: ${checkOrders} before you order again. ${cause}`;
+      return `It is not known whether the order was placed: ${checkOrders} before you order again.`;
     case 'cancel':
-      return `It is not known whether order ${update.orderId} was cancelled: ${reload}, then check its status. ${cause}`;
+      return `It is not known whether order ${update.orderId} was cancelled: ${reload}, then check its status.`;
     case 'register':
-      return `It is not known whether your details were saved. Save them again. ${cause}`;
+      return 'It is not known whether your details were saved. Save them again.';
   }
 }
 

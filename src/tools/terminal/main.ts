@@ -103,7 +103,11 @@ class TerminalClient implements Terminal {
     if (this.#state.shop !== null) {
       this.#stopListening.push(
         this.#rescue.start(),
-        followShop(client, (question) => this.#dispatch({ kind: 'shop-changed', question })),
+        followShop(
+          client,
+          (question) => this.#dispatch({ kind: 'shop-changed', question }),
+          () => this.#state.shop?.failed ?? [],
+        ),
       );
     }
     this.#dispatch({ kind: 'started' });

@@ -60,7 +60,11 @@ describe("the page's form", () => {
         .meta({ examples: ['#1'] }),
     ],
     date: [z.iso.date()],
-    moment: [z.iso.datetime(), z.iso.datetime({ offset: true })],
+    moment: [
+      z.iso.datetime(),
+      z.iso.datetime({ offset: true }),
+      ...[0, 3, 6].map((precision) => z.iso.datetime({ precision })),
+    ],
     number: [
       z.int().min(5).max(9),
       z.number().max(0),
@@ -111,6 +115,15 @@ describe("the page's form", () => {
       [z.union([z.int(), z.string()]), 7, '7'],
       [payment.nullable(), { by: 'card', digits: '0042' }, { by: 'cash' }, null],
       [z.iso.datetime(), '2030-01-02T03:04:05Z', '2030-01-02T03:04:05.678Z'],
+      [z.iso.datetime({ precision: 3 }), '2030-01-02T03:04:00.000Z'],
+      [
+        z.iso.datetime({ offset: true }),
+        '2030-01-02T03:04:05+02:00',
+        '2030-01-02T03:04:05.678901Z',
+        'never',
+      ],
+      [z.iso.date().optional(), '1985-02-31', '3.2.1985'],
+      [z.string().default('none'), '', 'a\r\nb'],
       [z.array(z.boolean().nullable()), [], [true, null]],
     ];
     for (const [schema, ...values] of samples) {

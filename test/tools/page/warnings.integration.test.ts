@@ -11,9 +11,10 @@ import { closePages, executablePath, sharedBrowser } from './browser.js';
 const SCRIPT = `
   import { h, render } from 'preact';
   import { Diagram } from '../diagram.js';
+  import { Starts } from '../starts.js';
   import { ReplicasView } from './replicas-view.js';
   window.textOf = (status) => {
-    const cluster = { status, disturbed: null, diagram: new Diagram(), shownBranches: [], shortened: (each) => each };
+    const cluster = { status, isCurrent: true, disturbed: null, diagram: new Diagram(), starts: new Starts(), shownBranches: [], shortened: (each) => each };
     render(h(ReplicasView, { cluster }), document.body);
     return document.querySelector('.warnings').innerText;
   };`;

@@ -1,6 +1,6 @@
 /** The buttons that inject and undo faults. */
 
-import { useState } from 'preact/hooks';
+import { useEffect, useState } from 'preact/hooks';
 import type { ControlAction } from '../../../wire/messages.js';
 import type { Cluster } from './cluster.js';
 
@@ -35,8 +35,10 @@ export function Buttons({
   switches: readonly (keyof typeof SWITCHES)[];
 }) {
   const [problem, setProblem] = useState<string | null>(null);
+  // The error of a lost connection ends with its cause.
+  useEffect(() => setProblem(null), [cluster.isCurrent]);
   const { disturbed } = cluster;
-  if (disturbed === null || !cluster.controls(name)) return null;
+  if (disturbed === null || !cluster.isCurrent || !cluster.controls(name)) return null;
   const button = ([action, words, about]: Button, isUndoing: boolean) => (
     <button
       type="button"

@@ -2,8 +2,8 @@
 
 import { useRef, useState } from 'preact/hooks';
 import { goneReplicas } from '../../cluster/gone.js';
-import type { Row } from '../cells.js';
 import { isDemo } from '../examples.js';
+import type { ChosenRow } from '../row-inputs.js';
 import { AnswerView } from './answer-view.js';
 import type { Result } from './calls.js';
 import { type Cluster, hostsOf } from './cluster.js';
@@ -14,27 +14,28 @@ import { InsideView } from './inside-view.js';
 import { LongQueriesView } from './long-queries-view.js';
 import { OperationsView } from './operations-view.js';
 import { ReplicasView } from './replicas-view.js';
-import { ALL_ROWS, TablesView } from './tables-view.js';
+import { TablesView } from './tables-view.js';
+import type { Navigation } from './use-place.js';
+import { useStatement } from './use-statement.js';
 import { useStored } from './use-stored.js';
 
 const TABS = ['Tables', 'Answer', 'Errors', 'Events', 'Inside the replicas'] as const;
 
-export function ClusterView({ cluster }: { cluster: Cluster }) {
+export function ClusterView({ cluster, place, go }: { cluster: Cluster } & Navigation) {
   const { client, status } = cluster;
-  const [chosenTab, setTab] = useStored('tab');
   const [fold, setFold] = useStored('replicas');
-  const [browsing, setBrowsing] = useState(ALL_ROWS);
+  const statement = useStatement(client);
   const [answer, setAnswer] = useState<Result | null>(null);
-  const [row, setRow] = useState<Row | null>(null);
+  const [row, setRow] = useState<ChosenRow | null>(null);
   const views = useRef<HTMLDivElement>(null);
   // The demo is about replication. The author of a service wants its data.
   const showsReplication = client !== null && isDemo(client.service);
-  const tab = TABS.find((name) => name === chosenTab) ?? (showsReplication ? 'Events' : 'Tables');
+  const tab = TABS.find((name) => name === place.tab) ?? (showsReplication ? 'Events' : 'Tables');
   const isUnfolded = fold === null ? showsReplication : fold === 'open';
   const showAnswer = (result: Result, opens: boolean): void => {
     setAnswer(result);
     if (!opens) return;
-    setTab('Answer');
+    go({ tab: 'Answer' });
     requestAnimationFrame(() => views.current?.scrollIntoView({ block: 'nearest' }));
   };
   const failed = status?.members.map(({ failedUpdates }) => failedUpdates ?? 0) ?? [];
@@ -42,7 +43,12 @@ export function ClusterView({ cluster }: { cluster: Cluster }) {
   const isReady = client !== null && status !== null;
   return (
     <main class="cluster">
-      <OperationsView cluster={cluster} row={row} onAnswer={showAnswer} />
+      <OperationsView
+        cluster={cluster}
+        row={row}
+        onForgetRow={() => setRow(null)}
+        onAnswer={showAnswer}
+      />
       <div class="card views" ref={views}>
         <nav class="tabs" aria-label="views">
           {TABS.map((name) => (
@@ -50,32 +56,38 @@ export function ClusterView({ cluster }: { cluster: Cluster }) {
               key={name}
               type="button"
               aria-pressed={name === tab}
-              onClick={() => setTab(name)}
+              onClick={() => go({ tab: name })}
             >
               {name}
               {name === 'Errors' && errors > 0 ? <span class="badge">{errors}</span> : null}
             </button>
           ))}
         </nav>
-        {/* A hidden diagram keeps its position and its selection, and a hidden answer stays live. The other views ask only while they are open. */}
+        {/* A hidden diagram keeps its position and its selection, a hidden answer stays live, and a hidden statement runs on. The other views ask only while they are open. */}
         <DiagramView cluster={cluster} lanes={lanesOf(cluster)} isHidden={tab !== 'Events'} />
         <section class="answer" aria-label="Answer" hidden={tab !== 'Answer'}>
           {answer === null ? (
             <p class="hint">The answer of your next query appears here.</p>
           ) : (
-            <AnswerView key={answer.id} cluster={cluster} result={answer} onUse={setRow} />
+            <AnswerView
+              key={answer.id}
+              cluster={cluster}
+              result={answer}
+              onUse={(values) => setRow({ values })}
+            />
           )}
         </section>
         {isReady && tab === 'Inside the replicas' ? (
-          <InsideView client={client} status={status} />
+          <InsideView client={client} status={status} starts={cluster.starts} />
         ) : null}
         {isReady && tab === 'Tables' ? (
           <TablesView
             cluster={cluster}
             client={client}
-            browsing={browsing}
+            place={place}
+            go={go}
+            statement={statement}
             onUse={setRow}
-            onChange={(change) => setBrowsing((now) => ({ ...now, ...change }))}
           />
         ) : null}
         {isReady && tab === 'Errors' ? <ErrorsView cluster={cluster} client={client} /> : null}
@@ -91,9 +103,9 @@ export function ClusterView({ cluster }: { cluster: Cluster }) {
 }
 
 /** Lists the processes that are down, muted or cut off. */
-function lanesOf({ status, disturbed }: Cluster): Swimlanes {
+function lanesOf({ status, disturbed, isCurrent }: Cluster): Swimlanes {
   const gone = (status?.members ?? [])
-    .filter((member) => ['UNREACHABLE', 'OFFLINE'].includes(member.status.value))
+    .filter((member) => !isCurrent || ['UNREACHABLE', 'OFFLINE'].includes(member.status.value))
     .map(({ name }) => name);
   const { silent = [], cutOff = [], held = {}, branches = {} } = disturbed ?? {};
   const closed = Object.keys(held).filter((name) => name in branches);

@@ -19,6 +19,7 @@ import { Unrepeated } from '../../../platform/observe/event-filter.js';
 import { LOG_REFUSED } from '../../../platform/observe/trace.js';
 import { Ways } from '../../../platform/observe/ways.js';
 import type { ConsoleClient } from '../../../client/api.js';
+import { Starts } from '../starts.js';
 import { loadOpenApi, type OpenApi } from './schemas.js';
 import { ServiceFaults } from './service-faults.js';
 
@@ -30,6 +31,8 @@ const HASH_MS = 5000;
 /** The diagram has lanes for so many branches at first, and at most. */
 const BRANCHES_AT_FIRST = 2;
 const BRANCHES_MAX = 4;
+
+const DISCONNECTED = 'The page has no connection to its front end, and keeps trying.';
 
 /** The hosts of a branch's events: its front end and its replica. */
 export const hostsOf = (branch: string): [string, string] => [`${branch}-fe`, branch];
@@ -59,6 +62,7 @@ export class Cluster {
   readonly diagram = new Diagram();
   readonly faults = new ServiceFaults();
   readonly ways = new Ways();
+  readonly starts = new Starts();
   status: ClusterStatus | null = null;
   /** Whether all replicas have the same state, or null while they are converging. */
   areAlike: boolean | null = null;
@@ -100,6 +104,11 @@ export class Cluster {
   get revision(): string {
     const applied = this.status?.members.map(({ valueTS }) => valueTS && textOf(valueTS));
     return JSON.stringify([this.#connectionChanges, this.status?.epoch, applied]);
+  }
+
+  /** Whether `status` describes the cluster as it is. Otherwise the page has lost its front end, or gets no answer. */
+  get isCurrent(): boolean {
+    return this.problem === null;
   }
 
   close(): void {
@@ -171,13 +180,14 @@ export class Cluster {
   /** Fetches the status of all processes. */
   look = async (): Promise<void> => {
     const { client } = this;
-    if (client === null || document.hidden) return;
+    if (client?.frontend == null || document.hidden) return;
     try {
       const wantsHash = this.#isWorthHashing();
       await this.#lookForDisturbances();
       const status = await client.status({ hash: wantsHash });
       this.status = status;
       this.#knowProcesses(status);
+      this.starts.learn(status.members);
       void this.faults.look(client, status).then(this.#onChange);
       this.problem = null;
       if (appliedBy(status) === null) this.areAlike = null;
@@ -187,7 +197,7 @@ export class Cluster {
         this.areAlike = hashes.includes(null) ? null : new Set(hashes).size === 1;
       }
     } catch (error) {
-      this.problem = thrownText(error);
+      this.problem = client.frontend === null ? DISCONNECTED : thrownText(error);
     }
     this.#onChange();
   };
@@ -257,6 +267,7 @@ export class Cluster {
     this.client?.onFrontend((frontend) => {
       // The service may have been reloaded.
       if (frontend !== null) void this.#loadSchemas().then(this.#onChange);
+      else this.problem = DISCONNECTED;
       this.#connectionChanges++;
       this.#onChange();
     });

@@ -17,6 +17,7 @@ import {
   LANE_TOP,
   type Swimlanes,
   nearestDot,
+  screenX,
   viewOf,
 } from './drawing.js';
 import { Legend } from './legend.js';
@@ -25,6 +26,8 @@ const ZOOM_MAX = 6;
 const ZOOM_MIN = 0.15;
 /** Empty room at the right, where the next events come. */
 const AHEAD = 60;
+/** The room beside an event that the keys have selected. */
+const MARGIN = 40;
 
 /** The diagram fills its card, but leaves each lane room for its name and a note, and for its zone if it has one. */
 const LANE_HEIGHT_MIN = 32;
@@ -60,6 +63,15 @@ export function DiagramView({
     setChoice({ dot, update, past });
     setFollows(false);
   };
+  /** Selects an event, and scrolls to it unless it is well in view. */
+  const reveal = (dot: Dot | null): void => {
+    choose(dot);
+    if (dot === null || canvas.current === null) return;
+    const view = viewOf(canvas.current, cluster.diagram, now.current);
+    const x = screenX(dot.x, view);
+    const shown = Math.min(Math.max(x, view.labelWidth + MARGIN), view.width - MARGIN);
+    now.current.from += (x - shown) / view.zoom;
+  };
   /** A selection would fade all new events. */
   const togglePause = (): void => {
     if (!follows) setChoice(null);
@@ -90,7 +102,7 @@ export function DiagramView({
     else if (event.key === '+') zoomBy(1.5);
     else if (event.key === '-') zoomBy(1 / 1.5);
     else if (step === undefined) return;
-    else choose(neighbour(cluster, choice?.dot ?? null, step));
+    else reveal(neighbour(cluster, choice?.dot ?? null, step));
     event.preventDefault();
   };
 
@@ -100,10 +112,10 @@ export function DiagramView({
   return (
     <section class="gossip" aria-label="Events" hidden={isHidden}>
       <div class="buttons">
-        <button type="button" onClick={() => zoomBy(1 / 1.5)} title="Zoom out (-)">
+        <button type="button" data-repeats onClick={() => zoomBy(1 / 1.5)} title="Zoom out (-)">
           −
         </button>
-        <button type="button" onClick={() => zoomBy(1.5)} title="Zoom in (+)">
+        <button type="button" data-repeats onClick={() => zoomBy(1.5)} title="Zoom in (+)">
           +
         </button>
         <button type="button" class={follows ? '' : 'on'} onClick={togglePause}>

@@ -1,10 +1,11 @@
 /** Draws one field of an operation's form, with the reason why the service has rejected it. */
 
-import type { ComponentChildren } from 'preact';
+import type { ComponentChildren, TextareaHTMLAttributes } from 'preact';
+import { useRef } from 'preact/hooks';
 import { placeOf } from '../../../base/text/phrases.js';
 import type { ArgumentIssue } from '../../../browser.js';
 import { filledInputOf } from '../examples.js';
-import { type Field, type Input, type Part, type Path, valueText } from '../fields.js';
+import { type Field, fitsPicker, type Input, type Part, type Path, valueText } from '../fields.js';
 
 interface FieldProps {
   readonly field: Field;
@@ -16,11 +17,31 @@ interface FieldProps {
   readonly onRemove?: () => void;
   /** Says what the field allows, while it is empty. */
   readonly hint?: string | undefined;
+  /** Present while a row fills the form. */
+  readonly isInRow?: boolean | undefined;
 }
 
-const INPUT_TYPES: Readonly<Record<string, string>> = { date: 'date', moment: 'datetime-local' };
+const PICKERS: Readonly<Record<string, string>> = { date: 'date', moment: 'datetime-local' };
+
+const LINES_SHOWN = 8;
 
 const isGroup = (field: Field): boolean => 'parts' in field || 'item' in field;
+
+const isText = ({ kind }: Field): boolean => kind === 'text' || kind === 'json';
+
+const hasZone = (input: Input): boolean =>
+  typeof input === 'string' && /(Z|[+-]\d\d:\d\d)$/.test(input);
+
+export const NotInRow = () => <mark>not from the row</mark>;
+
+/** Lists the fields with a date that is incomplete or does not exist. The browser reports their values as empty. */
+export const unreadableIn = (form: HTMLFormElement): ArgumentIssue[] =>
+  [...form.querySelectorAll('input')]
+    .filter(({ validity }) => validity.badInput)
+    .map(({ dataset }) => ({
+      path: JSON.parse(dataset['path'] ?? '[]') as Path,
+      message: 'must be a complete date that exists',
+    }));
 
 export function FieldView(props: FieldProps) {
   const { field, path, input, issues, onInput, onRemove } = props;
@@ -34,16 +55,18 @@ export function FieldView(props: FieldProps) {
     </button>
   );
   const isAbsent = input === null || (input === undefined && isGroup(field));
-  const mayLeaveOut = !field.isRequired && (input === null || Array.isArray(input));
+  const isEmptyText = input === '' && !field.isRequired && isText(field);
+  const mayLeaveOut = !field.isRequired && (input === null || Array.isArray(input) || isEmptyText);
   const about =
     field.schema.title ??
     (/^\p{Lu}/u.test(field.schema.description ?? '') ? field.schema.description : undefined);
   const caption = [
     typeof path.at(-1) === 'number' ? placeOf(path.slice(-2)) : path.at(-1),
     field.isRequired || field.kind === 'checkbox' ? '' : ' (optional)',
-    field.kind === 'moment' ? ' (UTC)' : '',
+    field.kind === 'moment' && !hasZone(input) ? ' (UTC)' : '',
     about === undefined ? '' : `: ${about}`,
     input === null ? ' is null' : '',
+    isEmptyText ? ' is an empty text' : '',
   ].join('');
   return (
     <div
@@ -53,6 +76,7 @@ export function FieldView(props: FieldProps) {
     >
       <div class="caption">
         <label for={`field-${place}`}>{caption}</label>
+        {props.isInRow === false && path.length === 1 && <NotInRow />}
         {isAbsent && action('Fill in', () => onInput(filledInputOf(field)))}
         {field.isNullable && input !== null && action('Null', () => onInput(null))}
         {mayLeaveOut && action('Leave out', () => onInput(undefined))}
@@ -73,8 +97,9 @@ type ContentProps = FieldProps & { readonly isWrong: boolean };
 const Content = (props: ContentProps) =>
   isGroup(props.field) ? <Group {...props} /> : <Control {...props} />;
 
-function Control({ field, path, input, onInput, hint, isWrong }: ContentProps) {
+function Control({ field, path, input, onInput, hint, isWrong, isInRow }: ContentProps) {
   const { schema } = field;
+  const [typed, hasPicker] = [useRef<string | null>(null), useRef(true)];
   const name = placeOf(path);
   const common = {
     name,
@@ -108,24 +133,67 @@ function Control({ field, path, input, onInput, hint, isWrong }: ContentProps) {
   }
   const allowed =
     hint ?? schema.description ?? (field.kind === 'json' ? 'text or JSON' : schema.format);
+  const typing = {
+    ...common,
+    placeholder: input === '' && isText(field) ? allowed : (fallback ?? allowed),
+    title: allowed,
+    autocomplete: 'off',
+    autocapitalize: 'off',
+  } as const;
+  if (isText(field)) {
+    // Clearing a row's text must clear its column, which an omitted argument may not do.
+    const empty = field.isRequired || isInRow ? '' : undefined;
+    return <Lines {...typing} text={text} onText={(changed) => onInput(changed || empty)} />;
+  }
+  // A stored value that the picker cannot show gets a plain field. Typing never changes the kind of field.
+  if (text !== typed.current) hasPicker.current = text === '' || fitsPicker(field, text);
   return (
     <input
-      {...common}
-      type={(INPUT_TYPES[field.kind] ?? 'text') as 'text'}
+      {...typing}
+      type={((hasPicker.current && PICKERS[field.kind]) || 'text') as 'text'}
+      data-path={JSON.stringify(path)}
       value={text}
-      placeholder={fallback ?? allowed}
-      title={allowed}
-      autocomplete="off"
-      autocapitalize="off"
-      onInput={(event) => onInput(event.currentTarget.value)}
+      onInput={({ currentTarget: { value } }) => {
+        typed.current = value;
+        onInput(value);
+      }}
     />
   );
 }
 
-function Group({ field, path, input, issues, onInput, isWrong }: ContentProps) {
+type LinesProps = TextareaHTMLAttributes & {
+  readonly text: string;
+  readonly onText: (text: string) => void;
+};
+
+/** An `input` would drop line breaks. Enter submits a single line, and Shift+Enter begins a second line. */
+function Lines({ text, onText, ...attributes }: LinesProps) {
+  const lines = text.split(/\r\n|[\r\n]/);
+  // The browser turns every kind of line break into `\n`.
+  const lineBreak = /\r\n|\r/.exec(text)?.[0] ?? '\n';
+  const onKey = (event: KeyboardEvent): void => {
+    const { key, shiftKey, ctrlKey, metaKey, isComposing, currentTarget } = event;
+    if (key !== 'Enter' || isComposing) return;
+    if (!(ctrlKey || metaKey) && (shiftKey || lines.length > 1)) return;
+    event.preventDefault();
+    (currentTarget as HTMLTextAreaElement).form?.requestSubmit();
+  };
+  return (
+    <textarea
+      {...attributes}
+      rows={Math.min(lines.length, LINES_SHOWN)}
+      value={lines.join('\n')}
+      onKeyDown={onKey}
+      onInput={(event) => onText(event.currentTarget.value.replaceAll('\n', lineBreak))}
+    />
+  );
+}
+
+function Group({ field, path, input, issues, onInput, isWrong, isInRow }: ContentProps) {
   const inputs = (input ?? []) as readonly Input[];
   const propsAt = (at: number) => ({
     issues,
+    isInRow,
     input: inputs[at],
     onInput: (changed: Input) => onInput(inputs.with(at, changed)),
   });
@@ -143,6 +211,7 @@ function Group({ field, path, input, issues, onInput, isWrong }: ContentProps) {
         ))}
         <button
           type="button"
+          data-repeats
           disabled={inputs.length === field.schema.maxItems}
           onClick={() => onInput([...inputs, filledInputOf(item)])}
         >

@@ -3,6 +3,7 @@
 import { useEffect, useRef, useState } from 'preact/hooks';
 import type { PageClient } from '../../../browser.js';
 import { type Film, findFilms, TYPING_MS } from '../../films/films.js';
+import { NotInRow } from './field-view.js';
 
 const MATCHES_SHOWN = 6;
 
@@ -20,15 +21,22 @@ export const choiceOf = ({ movieId, title }: Film): FilmChoice => ({
 export function FilmField({
   client,
   choice,
+  isInRow,
+  issue,
   onChange,
 }: {
   client: PageClient;
   choice: FilmChoice;
+  isInRow: boolean | undefined;
+  /** Why the service has rejected the film. */
+  issue: string | undefined;
   onChange: (choice: FilmChoice) => void;
 }) {
   const [matches, setMatches] = useState<readonly Film[]>([]);
   const [problem, setProblem] = useState<string | null>(null);
   const titleInput = useRef<HTMLInputElement>(null);
+  /** Whether the user has pressed Enter before the search has answered. */
+  const wantsBest = useRef(false);
   const cancelSearch = useRef(() => {});
   useEffect(() => () => cancelSearch.current(), []);
 
@@ -39,6 +47,7 @@ export function FilmField({
   /** Empties the other field at once, so that a request never goes to the previous film. */
   const search = (typed: FilmChoice, args: Readonly<Record<string, unknown>> | null): void => {
     cancelSearch.current();
+    wantsBest.current = false;
     setMatches([]);
     setProblem(null);
     onChange(typed);
@@ -50,7 +59,7 @@ export function FilmField({
       if (typeof found === 'string') return setProblem(found);
       const [best] = found;
       if (best === undefined) return setProblem('No film has these words in its title.');
-      if (document.activeElement !== titleInput.current) return choose(best);
+      if (wantsBest.current || document.activeElement !== titleInput.current) return choose(best);
       setMatches(found);
       onChange({ ...typed, movieId: String(best.movieId) });
     };
@@ -64,6 +73,10 @@ export function FilmField({
   const marked = matches[at];
   const onKey = (event: KeyboardEvent): void => {
     const step = { ArrowDown: 1, ArrowUp: -1 }[event.key];
+    if (event.key === 'Enter' && choice.movieId === '') {
+      wantsBest.current = true;
+      return event.preventDefault();
+    }
     if (marked === undefined || (step === undefined && event.key !== 'Enter')) return;
     event.preventDefault();
     if (step === undefined) return choose(marked);
@@ -72,7 +85,7 @@ export function FilmField({
   return (
     <div class="film">
       <label>
-        Film
+        <span>Film {isInRow === false && <NotInRow />}</span>
         <input
           ref={titleInput}
           name="film"
@@ -100,6 +113,7 @@ export function FilmField({
           name="movieId"
           inputMode="numeric"
           required
+          aria-invalid={issue === undefined ? undefined : true}
           value={choice.movieId}
           autocomplete="off"
           onInput={({ currentTarget: { value: movieId } }) =>
@@ -127,7 +141,7 @@ export function FilmField({
           </div>
         ))}
       </div>
-      {problem === null ? null : <p class="problem">{problem}</p>}
+      {(problem ?? issue) && <p class="problem">{problem ?? `The film ${issue}.`}</p>}
     </div>
   );
 }

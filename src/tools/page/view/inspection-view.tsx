@@ -1,15 +1,26 @@
 /** Shows the inside of one replica, with one column for each origin. It needs inspection-view.css. */
 
-import type { Inspection } from '../../../base/inspection.js';
+import type { Counts } from '../../../base/inspection.js';
 import {
   type InspectionRow,
+  type LabelledInspection,
   labelOf,
   omissionNote,
   sectionsOf,
 } from '../../../client/status/inspection-notes.js';
 
-export function InspectionView({ inspection }: { inspection: Inspection }) {
+interface InspectionProps {
+  readonly inspection: LabelledInspection;
+  /** The greatest count of each column among the replicas. The replica's smaller counts are marked. */
+  readonly newest?: Counts;
+}
+
+export function InspectionView({ inspection, newest = [] }: InspectionProps) {
   const { name, origins } = inspection;
+  const markBehind = (row: InspectionRow): InspectionRow => ({
+    ...row,
+    unmet: [...newest.keys()].filter((at) => (row.counts[at] ?? 0) < (newest[at] ?? 0)),
+  });
   const omission = omissionNote(inspection);
   return (
     <section class="inspection" aria-label={`Inside ${name}`} tabIndex={0}>
@@ -38,7 +49,7 @@ export function InspectionView({ inspection }: { inspection: Inspection }) {
               </tr>
             )}
             {rows.map((row) => (
-              <Row row={row} />
+              <Row row={heading === null ? markBehind(row) : row} />
             ))}
           </tbody>
         ))}

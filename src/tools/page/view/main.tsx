@@ -6,9 +6,10 @@ import { useEffect, useReducer, useState } from 'preact/hooks';
 import { shopOperations } from '../../shop/model.js';
 import { Cluster } from './cluster.js';
 import { ClusterView } from './cluster-view.js';
+import { ignoreDoubleClicks } from './double-clicks.js';
 import { RescueView } from './rescue-view.js';
 import { ShopView } from './shop-view.js';
-import { useStored } from './use-stored.js';
+import { usePlace } from './use-place.js';
 
 /** The front end's `--page-user`. */
 const FIRST_USER = decodeURIComponent(document.body.dataset['user'] ?? '1');
@@ -22,28 +23,36 @@ const USER = `hearsay-user ${FIRST_USER}`;
  */
 const TOKEN = 'hearsay-token';
 
+/** Each tab keeps its own user and token. A new tab starts with the latest that any tab has used. */
+const recall = (key: string): string | null =>
+  sessionStorage.getItem(key) ?? localStorage.getItem(key);
+
+function remember(key: string, text: string): void {
+  for (const storage of [sessionStorage, localStorage]) storage.setItem(key, text);
+}
+
 function firstToken(): string {
   const [, brought] = /^#token=([\w.-]+)$/.exec(location.hash) ?? [];
-  if (brought === undefined) return localStorage.getItem(TOKEN) ?? '';
-  history.replaceState(null, '', location.pathname);
+  if (brought === undefined) return recall(TOKEN) ?? '';
+  history.replaceState(history.state, '', location.pathname);
   return brought;
 }
 
 function Page() {
   const [token, setToken] = useState(firstToken);
-  const [user, setUser] = useState(() => localStorage.getItem(USER) ?? FIRST_USER);
+  const [user, setUser] = useState(() => recall(USER) ?? FIRST_USER);
   const [cluster, setCluster] = useState<Cluster | null>(null);
   const [, redraw] = useReducer((count: number) => count + 1, 0);
-  const [screen, setScreen] = useStored('screen');
+  const { place, go } = usePlace();
   const [lacksMajority, setLacksMajority] = useState(false);
-  const showsShop = screen !== 'cluster';
+  const showsShop = place.screen === 'shop';
 
   // A link that differs only in its token does not load the page again.
   useEffect(() => addEventListener('hashchange', () => setToken(firstToken())), []);
 
   useEffect(() => {
-    localStorage.setItem(USER, user);
-    localStorage.setItem(TOKEN, token);
+    remember(USER, user);
+    remember(TOKEN, token);
     let frame = 0;
     const opened = new Cluster(token === '' ? { user } : { token }, () => {
       cancelAnimationFrame(frame);
@@ -57,7 +66,8 @@ function Page() {
   }, [user, token]);
 
   if (cluster === null) return null;
-  const { status, client, problem, needsToken } = cluster;
+  const { client, problem, needsToken } = cluster;
+  const status = cluster.isCurrent ? cluster.status : null;
   const isShop = client !== null && shopOperations(client.operations) !== null;
   const shownUser = token === '' ? user : (client?.user ?? '');
   const isOrdering = isShop && showsShop;
@@ -69,13 +79,17 @@ function Page() {
         </h1>
         {isShop ? (
           <nav>
-            <button type="button" class={showsShop ? 'on' : ''} onClick={() => setScreen('shop')}>
+            <button
+              type="button"
+              class={showsShop ? 'on' : ''}
+              onClick={() => go({ screen: 'shop' })}
+            >
               Order food
             </button>
             <button
               type="button"
               class={showsShop ? '' : 'on'}
-              onClick={() => setScreen('cluster')}
+              onClick={() => go({ screen: 'cluster' })}
             >
               Watch the cluster
             </button>
@@ -126,17 +140,15 @@ function Page() {
         </p>
       )}
       {isShop && <RescueView client={client} onOutage={setLacksMajority} />}
-      {isOrdering ? (
-        <ShopView client={client} lacksMajority={lacksMajority} />
-      ) : (
-        <ClusterView cluster={cluster} />
-      )}
+      {isShop && <ShopView client={client} lacksMajority={lacksMajority} isHidden={!isOrdering} />}
+      {!isOrdering && <ClusterView cluster={cluster} place={place} go={go} />}
     </>
   );
 }
 
 const root = document.getElementById('page');
 if (root !== null) {
+  ignoreDoubleClicks();
   root.textContent = '';
   render(<Page />, root);
 }

@@ -1,20 +1,21 @@
 /** Shows a form for each operation that the front end describes. */
 
-import { useLayoutEffect, useRef, useState } from 'preact/hooks';
-import { shortened } from '../../../base/text/phrases.js';
+import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
+import { isSame } from '../../../base/json/same-values.js';
+import { placeOf, shortened } from '../../../base/text/phrases.js';
 import { type ArgumentIssue, HearsayError } from '../../../browser.js';
-import type { Consistency } from '../../../wire/messages.js';
-import type { Row } from '../cells.js';
+import type { Consistency, OperationDescription } from '../../../wire/messages.js';
 import { type Input, type Part, valueOf, valueText } from '../fields.js';
-import { filledArguments, updateFor } from '../row-inputs.js';
+import { type ChosenRow, missingKey, updateFor } from '../row-inputs.js';
 import { summaryOf } from './answer-view.js';
-import { type Outcome, outcomeOf, type Result } from './calls.js';
+import { type Call, type Outcome, outcomeOf, type Result } from './calls.js';
 import type { Cluster } from './cluster.js';
 import { Frames } from './errors-view.js';
-import { FieldView } from './field-view.js';
+import { FieldView, unreadableIn } from './field-view.js';
 import { hasFilms } from '../../films/films.js';
 import { FilmField } from './film-field.js';
 import { partsOf } from './schemas.js';
+import { useCurrentRow } from './use-current-row.js';
 import { useFilm, useInputs } from './use-inputs.js';
 
 const RESULTS_KEPT = 20;
@@ -25,62 +26,77 @@ let lastId = 0;
 interface OperationsProps {
   readonly cluster: Cluster;
   /** The row that fills the form. */
-  readonly row: Row | null;
+  readonly row: ChosenRow | null;
+  readonly onForgetRow: () => void;
   /** Passes a result to the wide panel, and with `opens` brings that panel forward. */
   readonly onAnswer: (result: Result, opens: boolean) => void;
 }
 
-export function OperationsView({ cluster, row, onAnswer }: OperationsProps) {
+export function OperationsView({ cluster, row, onForgetRow, onAnswer }: OperationsProps) {
   const { client } = cluster;
   const operations = client?.operations ?? [];
-  const [name, setName] = useState('');
-  const operation = operations.find((each) => each.name === name) ?? operations[0];
-  const [readInput, writeInput] = useInputs(cluster, operation, row);
+  /** Null while the user must choose the update for a row. */
+  const [name, setName] = useState<string | null>('');
+  const operation =
+    name === null ? undefined : (operations.find((each) => each.name === name) ?? operations[0]);
+  const current = useCurrentRow(cluster, row);
+  const earlierRow = useRef<ChosenRow | null>(null);
+  const inputs = useInputs(cluster, operation, row, current.values);
   const [issues, setIssues] = useState<readonly ArgumentIssue[]>([]);
   const [consistency, setConsistency] = useState<Consistency>('auto');
   const [chosenSite, setSite] = useState('');
   const [results, setResults] = useState<readonly Result[]>([]);
-  const [running, setRunning] = useState(0);
+  const [running, setRunning] = useState<readonly Call[]>([]);
+  useLeavingWarning(running.some((call) => call.operation.kind === 'update'));
   const [film, setFilm] = useFilm(client, row);
   const card = useRef<HTMLElement>(null);
   // A long form would hide the rejected field, or else the answer.
   useLayoutEffect(() => {
     card.current
-      ?.querySelector('.field:has(> .problem), .results li')
+      ?.querySelector('.field:has(> .problem), .film .problem, .results li')
       ?.scrollIntoView({ block: 'nearest' });
   }, [results]);
   useLayoutEffect(() => {
-    if (row === null) return;
-    setName(updateFor(row, operations, operation?.name ?? ''));
+    const earlier = earlierRow.current;
+    earlierRow.current = row;
+    if (row === null) return setName((now) => now ?? '');
+    const form = { operations, user: client?.user ?? '', chosen: operation?.name, earlier };
+    setName(updateFor(row, form));
     setIssues([]);
     card.current?.querySelector('header')?.scrollIntoView({ block: 'nearest' });
   }, [row]);
-  if (client === null || operation === undefined) return null;
+  if (client === null || operations.length === 0) return null;
   const isFilm = (key: string): boolean => key === 'movieId' && hasFilms(client);
-  const parts = partsOf(cluster.api, operation);
-  const inputOf = (part: Part): Input => (isFilm(part[0]) ? film.movieId : readInput(part));
+  const parts = operation === undefined ? [] : partsOf(cluster.api, operation);
+  const inputOf = (part: Part): Input => (isFilm(part[0]) ? film.movieId : inputs.read(part));
+  const isInRow = (part: Part) => (row === null ? undefined : inputs.isInRow(part));
   const { branches = {}, held = {} } = cluster.disturbed ?? {};
   const sites = Object.keys(branches).filter((branch) => branch !== cluster.status?.branch?.name);
   const site = sites.includes(chosenSite) ? chosenSite : '';
 
-  const ask = async (event: Event): Promise<void> => {
-    event.preventDefault();
+  const edited = (key: string): void => setIssues(issues.filter(({ path }) => path[0] !== key));
+
+  const ask = async (form: HTMLFormElement): Promise<void> => {
+    if (operation === undefined) return;
     const beganMs = performance.now();
     const args: Record<string, unknown> = {};
     const call = { site, operation, args, consistency };
     let outcome: Outcome;
-    setRunning((count) => count + 1);
     try {
+      expectReadable(form);
       for (const part of parts) {
         const value = valueOf(part[1], inputOf(part), [part[0]]);
         if (value !== undefined) args[part[0]] = value;
       }
+      // A user who sees no answer yet presses again.
+      if (running.some((other) => isSame(other, call))) return;
+      setRunning((calls) => [...calls, call]);
       outcome = await outcomeOf(cluster, call);
     } catch (error) {
       if (!(error instanceof HearsayError)) throw error;
       outcome = { error, note: error.definite ? error.code : `${error.code}: outcome unknown` };
     }
-    setRunning((count) => count - 1);
+    setRunning((calls) => calls.filter((other) => other !== call));
     setIssues(outcome.error?.issues ?? []);
     const words = Object.entries(args).map(([key, value]) => `${key}=${valueText(value)}`);
     const asked = shortened([operation.name, ...words].join(' '), ASKED_LENGTH);
@@ -95,9 +111,15 @@ export function OperationsView({ cluster, row, onAnswer }: OperationsProps) {
     <section class="card operations" aria-label="Try it" ref={card}>
       <header>
         <h2>Try it</h2>
-        <p class="hint">{running > 0 ? 'waiting for the answer …' : ''}</p>
+        <p class="hint">{running.length > 0 ? 'waiting for the answer …' : ''}</p>
       </header>
-      <form noValidate onSubmit={(event) => void ask(event)}>
+      <form
+        noValidate
+        onSubmit={(event) => {
+          event.preventDefault();
+          void ask(event.currentTarget);
+        }}
+      >
         {sites.length === 0 ? null : (
           <label>
             Site
@@ -116,12 +138,13 @@ export function OperationsView({ cluster, row, onAnswer }: OperationsProps) {
         <label>
           Operation
           <select
-            value={operation.name}
+            value={operation?.name ?? ''}
             onChange={(event) => {
               setName(event.currentTarget.value);
               setIssues([]);
             }}
           >
+            {operation === undefined && <option value="">(choose an update)</option>}
             {(['query', 'update'] as const).map((kind) => (
               <optgroup label={kind === 'query' ? 'Queries' : 'Updates'}>
                 {operations
@@ -133,32 +156,49 @@ export function OperationsView({ cluster, row, onAnswer }: OperationsProps) {
             ))}
           </select>
         </label>
-        <p class="hint">{operation.about}</p>
-        {row && parts.length > 0 && (
-          <p class="hint" role="status">
-            From the row: {filledArguments(operation, row).join(', ') || 'no column fits'}.
-          </p>
+        <p class="hint">{operation?.about}</p>
+        {row && (
+          <div class="buttons chosen-row">
+            <p class="hint" role="status">
+              {rowNote(row, operation, client.user)}
+              {current.isRemoved && <b class="problem"> That row no longer exists.</b>}
+            </p>
+            <button type="button" onClick={onForgetRow}>
+              Forget the row
+            </button>
+          </div>
         )}
         {parts.map((part, at) =>
           isFilm(part[0]) ? (
-            <FilmField key="film" client={client} choice={film} onChange={setFilm} />
+            <FilmField
+              key="film"
+              client={client}
+              choice={film}
+              isInRow={isInRow(part)}
+              issue={issues.find(({ path }) => path[0] === part[0])?.message}
+              onChange={(choice) => {
+                setFilm(choice);
+                edited(part[0]);
+              }}
+            />
           ) : (
             <FieldView
-              key={`${operation.name} ${part[0]}`}
+              key={`${operation?.name} ${part[0]}`}
               field={part[1]}
               path={[part[0]]}
               input={inputOf(part)}
-              hint={operation.arguments[at]?.type}
+              hint={operation?.arguments[at]?.type}
+              isInRow={isInRow(part)}
               issues={issues}
               onInput={(input) => {
-                writeInput(part, input);
-                setIssues(issues.filter(({ path }) => path[0] !== part[0]));
+                inputs.write(part, input);
+                edited(part[0]);
               }}
             />
           ),
         )}
         <div class="buttons">
-          {operation.kind === 'query' ? (
+          {operation?.kind === 'query' ? (
             <select
               aria-label="consistency"
               value={consistency}
@@ -169,8 +209,8 @@ export function OperationsView({ cluster, row, onAnswer }: OperationsProps) {
               <option value="causal">causal</option>
             </select>
           ) : null}
-          <button type="submit" class="main">
-            {operation.kind === 'query' ? 'Run query' : 'Run update'}
+          <button type="submit" class="main" disabled={operation === undefined}>
+            {operation?.kind === 'query' ? 'Run query' : 'Run update'}
           </button>
         </div>
       </form>
@@ -192,6 +232,35 @@ export function OperationsView({ cluster, row, onAnswer }: OperationsProps) {
       </ol>
     </section>
   );
+}
+
+function rowNote(
+  row: ChosenRow,
+  operation: OperationDescription | undefined,
+  user: string,
+): string {
+  const source = row.table === undefined ? 'the chosen row' : `a row of ${row.table.name}`;
+  if (operation === undefined) return `No single update belongs to ${source}. Choose one above.`;
+  const missing = operation.kind === 'update' ? missingKey(operation, row, user) : [];
+  return missing.length === 0
+    ? `Filled from ${source}.`
+    : `${operation.name} does not take the key of ${source} (${missing.join(', ')}), and so may change another row.`;
+}
+
+/** Throws HearsayError INVALID for a field that shows something, but has no value. */
+function expectReadable(form: HTMLFormElement): void {
+  const issues = unreadableIn(form);
+  const message = issues.map((issue) => `${placeOf(issue.path)} ${issue.message}`).join('; ');
+  if (issues.length > 0) throw new HearsayError('INVALID', message, { issues });
+}
+
+/** Lets the browser ask before a reload, which would leave the outcome of an update unknown. */
+function useLeavingWarning(isUpdating: boolean): void {
+  useEffect(() => {
+    const warn = (event: Event): void => event.preventDefault();
+    if (isUpdating) addEventListener('beforeunload', warn);
+    return () => removeEventListener('beforeunload', warn);
+  }, [isUpdating]);
 }
 
 function ResultView({

@@ -2,10 +2,10 @@
 
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { thrownText } from '../../../base/errors.js';
-import { withScreenNames } from '../../../base/text/screen-names.js';
-import type { MemberStatus } from '../../../browser.js';
+import type { MemberStatus, PlainTimestamp } from '../../../browser.js';
 import { STATUS_MEANINGS, statusOf } from '../../../client/status/member-notes.js';
 import { warningsOf } from '../../../client/status/warnings.js';
+import { executedBy } from '../starts.js';
 import { BranchesView } from './branches-view.js';
 import { GONE_MEANING, goneReplicas } from '../../cluster/gone.js';
 import { Buttons } from './buttons.js';
@@ -31,8 +31,8 @@ interface ReplicasProps {
 
 /** The folded panel still shows the warnings, and each replica's status. */
 export function ReplicasView({ cluster, isOpen, onToggle }: ReplicasProps) {
-  const { status, disturbed } = cluster;
-  const warnings = status === null ? [] : warningsOf(status);
+  const { status, disturbed, isCurrent } = cluster;
+  const warnings = status === null || !isCurrent ? [] : warningsOf(status);
   const isDiverged = warnings.some(({ kind }) => kind === 'divergence');
   const gone = goneReplicas(status?.members.map(({ name }) => name) ?? [], disturbed);
   const alike = status?.branches === undefined ? 'All' : 'All voting members';
@@ -47,9 +47,7 @@ export function ReplicasView({ cluster, isOpen, onToggle }: ReplicasProps) {
         </h2>
         {!isOpen &&
           status?.members.map((member) => (
-            <span class={`status ${member.status.value.toLowerCase()}`}>
-              {member.name} {statusOf(member)}
-            </span>
+            <Status cluster={cluster} member={member} prefix={`${member.name} `} />
           ))}
         {gone.map((name) => (
           <span key={name} class="status unreachable" title={GONE_MEANING} data-gone={name}>
@@ -57,18 +55,37 @@ export function ReplicasView({ cluster, isOpen, onToggle }: ReplicasProps) {
           </span>
         ))}
         <p class="hint">
-          {cluster.areAlike === true && !isDiverged ? `${alike} have the same state.` : ''}
+          {isCurrent && cluster.areAlike === true && !isDiverged
+            ? `${alike} have the same state.`
+            : ''}
         </p>
-        {isOpen && <AddReplica cluster={cluster} />}
-        {isOpen && disturbed !== null && <GossipSwitch cluster={cluster} />}
+        {isOpen && isCurrent && <AddReplica cluster={cluster} />}
+        {isOpen && isCurrent && disturbed !== null && <GossipSwitch cluster={cluster} />}
       </header>
       <div class="sites" hidden={!isOpen}>
         {sitesOf(cluster).map((site) => (
           <SiteView key={site.zone} cluster={cluster} site={site} />
         ))}
       </div>
-      {isOpen && <BranchesView cluster={cluster} />}
+      {isOpen && isCurrent && <BranchesView cluster={cluster} />}
     </section>
+  );
+}
+
+function Status({
+  cluster,
+  member,
+  prefix = '',
+}: {
+  cluster: Cluster;
+  member: MemberStatus;
+  prefix?: string;
+}) {
+  const { isCurrent } = cluster;
+  return (
+    <span class={`status ${isCurrent ? member.status.value.toLowerCase() : 'unknown'}`}>
+      {prefix + (isCurrent ? statusOf(member) : 'UNKNOWN')}
+    </span>
   );
 }
 
@@ -85,7 +102,7 @@ function SiteView({ cluster, site }: { cluster: Cluster; site: Site }) {
           <span class="hint" title="from the front end of this page">
             {describeRoundTrip(site)}
           </span>
-          {launched.length === 0 ? null : (
+          {launched.length === 0 || !cluster.isCurrent ? null : (
             <div class="buttons">
               <button
                 type="button"
@@ -172,14 +189,19 @@ function GossipSwitch({ cluster }: { cluster: Cluster }) {
     await cluster.look();
   };
   return (
-    <button type="button" class={isOff ? 'on' : ''} onClick={() => void change()}>
+    <button
+      type="button"
+      class={isOff ? 'on' : ''}
+      onClick={() => void change().catch(cluster.look)}
+    >
       Switch gossip {isOff ? 'on' : 'off'}
     </button>
   );
 }
 
 function ReplicaView({ cluster, member }: { cluster: Cluster; member: MemberStatus }) {
-  const { name, status, role, lagRecords, valueTS } = member;
+  const { name, status, role, lagRecords } = member;
+  const executed = executedBy(member);
   const [problem, setProblem] = useState<string | null>(null);
   const attempt = async (action: () => Promise<unknown>): Promise<void> => {
     try {
@@ -190,23 +212,23 @@ function ReplicaView({ cluster, member }: { cluster: Cluster; member: MemberStat
     }
     await cluster.look();
   };
-  const isGone = status.value === 'UNREACHABLE';
+  const isGone = !cluster.isCurrent || status.value === 'UNREACHABLE';
   const chosen = status.source === 'hand' ? status.value : status.source;
   const setting = STATUSES.find((each) => each === chosen) ?? 'auto';
   return (
     <li class={isGone || status.value === 'OFFLINE' ? 'gone' : ''} data-replica={name}>
       <div class="head">
         <b>{name}</b>
-        {role === 'primary' ? <span class="badge">primary</span> : null}
-        <span class={`status ${status.value.toLowerCase()}`}>{statusOf(member)}</span>
+        {role === 'primary' && !isGone ? <span class="badge">primary</span> : null}
+        <Status cluster={cluster} member={member} />
         <span class="lag" title="records that another replica holds, and this replica lacks">
           {lagRecords === null || lagRecords === 0 ? '' : `${lagRecords} behind`}
         </span>
       </div>
-      {valueTS === null ? (
+      {executed === null ? (
         <p class="timestamp">no timestamp</p>
       ) : (
-        <Timestamp entries={cluster.shortened(valueTS)} />
+        <Timestamp cluster={cluster} executed={executed} />
       )}
       {setting === 'auto' ? null : <p class="hint">{STATUS_MEANINGS[setting]}</p>}
       {cluster.disturbed === null || cluster.controls(name) ? null : (
@@ -236,29 +258,33 @@ function ReplicaView({ cluster, member }: { cluster: Cluster; member: MemberStat
   );
 }
 
-/** Shows a vector timestamp, and highlights the entries that just changed. */
-function Timestamp({ entries }: { entries: Readonly<Record<string, number>> }) {
-  const before = useRef<Readonly<Record<string, number>>>(entries);
-  const sorted = Object.entries(entries).toSorted(([one], [other]) =>
-    one.localeCompare(other, 'en', { numeric: true }),
+/** Shows a vector timestamp with the columns of all replicas, and highlights the entries that just changed. */
+function Timestamp({ cluster, executed }: { cluster: Cluster; executed: PlainTimestamp }) {
+  const { starts, status } = cluster;
+  const entries = cluster.shortened(executed);
+  const columns = starts.columnsOf(
+    (status?.members ?? [])
+      .flatMap((member) => Object.entries(cluster.shortened(executedBy(member) ?? {})))
+      .flatMap(([origin, count]) => (count > 0 ? [origin] : [])),
   );
+  const before = useRef(entries);
   const last = before.current;
   useEffect(() => {
     before.current = entries;
   });
-  if (sorted.length === 0) return <p class="timestamp">no updates yet</p>;
+  if (columns.length === 0) return <p class="timestamp">no updates yet</p>;
   return (
     <p
       class="timestamp"
-      title="value timestamp: how many records of each replica this replica has executed. A replica counts anew after each start, and finished counts disappear."
+      title="value timestamp: how many records of each replica this replica has executed. A replica counts anew after each start, and rm-1~2 is the second start of rm-1."
     >
-      {sorted.map(([origin, count]) => (
+      {columns.map((origin) => (
         <span
-          key={`${origin} ${count}`}
+          key={`${origin} ${entries[origin]}`}
           title={origin}
-          class={last[origin] === count ? '' : 'moved'}
+          class={last[origin] === entries[origin] ? '' : 'moved'}
         >
-          {withScreenNames(origin).replace(/\..*/, '')}:{count}
+          {starts.labelOf(origin)}:{entries[origin] ?? 0}
         </span>
       ))}
     </p>

@@ -48,8 +48,7 @@ export function RescueView({ client, onOutage }: RescueProps) {
             key={choice}
             type="button"
             class={choice === 'restart' ? 'main' : ''}
-            // The second half of a double click must not accept the loss.
-            onClick={({ detail }) => detail < 2 && void rescue.choose(choice)}
+            onClick={() => void rescue.choose(choice)}
           >
             {label}
           </button>

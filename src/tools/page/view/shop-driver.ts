@@ -1,6 +1,6 @@
 /** Drives the shop model for the page: sends its requests through a client, and applies the replies. */
 
-import { HearsayError, type PageClient } from '../../../browser.js';
+import { type ArgumentIssue, HearsayError, type PageClient } from '../../../browser.js';
 import type { Question } from '../../shop/answers.js';
 import { followShop } from '../../shop/follow.js';
 import {
@@ -9,10 +9,13 @@ import {
   finishQuery,
   finishUpdate,
   type Instructions,
+  isBillOutdated,
   maySend,
+  type Notice,
   noteMajority,
   obstacleTo,
   questionOf,
+  readTip,
   type Reply,
   type ShopModel,
   type ShopOperations,
@@ -21,9 +24,11 @@ import {
   STALE_AFTER,
   startQuery,
   startUpdate,
+  unknownOutcome,
   wasNotSent,
 } from '../../shop/model.js';
 import type { Arguments } from '../../../wire/messages.js';
+import { readStored, store } from './use-stored.js';
 
 const INSTRUCTIONS: Instructions = {
   reload: 'press Reload',
@@ -34,10 +39,32 @@ export interface PageShop extends ShopModel {
   readonly tipText: string;
   /** Whether the notice belongs beside the details form instead of the order. */
   readonly isNoticeAtDetails: boolean;
+  /** The fields that the latest update's rejection has named. */
+  readonly issues: readonly ArgumentIssue[];
+}
+
+/** What a tab keeps of each user's shop through a reload. */
+interface KeptShop extends Pick<PageShop, 'delivery' | 'tipText' | 'isNoticeAtDetails'> {
+  readonly cart: readonly (readonly [item: string, quantity: number])[];
+  /** The warning of an unknown outcome. Without it, the kept cart would invite a second order. */
+  readonly notice: Notice | null;
+}
+
+function keptOf({ cart, delivery, tipText, isNoticeAtDetails, sent, notice }: PageShop): KeptShop {
+  const warning =
+    sent === null ? notice : unknownOutcome(sent, 'the page was reloaded', INSTRUCTIONS);
+  const sticky = warning?.isSticky ? warning : null;
+  return { cart: [...cart], delivery, tipText, isNoticeAtDetails, notice: sticky };
+}
+
+function shopOf(kept: KeptShop | null): PageShop {
+  const empty = { ...EMPTY_SHOP, tipText: '', isNoticeAtDetails: false, issues: [] };
+  if (kept === null) return empty;
+  return { ...empty, ...kept, cart: new Map(kept.cart), tip: readTip(kept.tipText) };
 }
 
 export class ShopDriver {
-  shop: PageShop = { ...EMPTY_SHOP, tipText: '', isNoticeAtDetails: false };
+  shop: PageShop;
   readonly #client: PageClient;
   readonly #operations: ShopOperations;
   readonly #onChange: () => void;
@@ -50,24 +77,38 @@ export class ShopDriver {
     // The page shows the shop only for a service that has these operations.
     this.#operations = shopOperations(client.operations) as ShopOperations;
     this.#onChange = onChange;
+    this.shop = shopOf(readStored(`shop ${client.user}`));
   }
 
   /** Loads the shop, and keeps it current. Returns a function that stops. */
   start(): () => void {
-    this.reload();
-    return followShop(this.#client, (question) => void this.#query(question));
+    this.#load();
+    return followShop(
+      this.#client,
+      (question) => void this.#query(question),
+      () => this.shop.failed,
+    );
   }
 
   reload(): void {
     this.#apply({ notice: null });
-    for (const question of ['motd', 'menu', 'deliveries', 'orders', 'details'] as const)
-      void this.#query(question);
+    this.#load();
   }
 
   /** Changes the cart, the delivery or the tip, and fetches the new price. */
   changeOrder(change: Partial<PageShop>): void {
-    this.#apply(change);
+    const { notice, isNoticeAtDetails } = this.shop;
+    // A complaint about the earlier order ends with that order.
+    const isOver = notice?.role !== 'good' && !notice?.isSticky && !isNoticeAtDetails;
+    this.#apply({ ...change, notice: isOver ? null : notice });
     void this.#query('cost');
+  }
+
+  /** Ends the complaints about these fields of the details. */
+  editDetails(names: readonly string[]): void {
+    const issues = this.shop.issues.filter(({ path }) => !names.includes(String(path[0])));
+    if (issues.length === this.shop.issues.length) return;
+    this.#apply({ issues, ...(issues.length === 0 && { notice: null }) });
   }
 
   noteMajority(lacksMajority: boolean): void {
@@ -87,7 +128,7 @@ export class ShopDriver {
     this.#aborter.abort(new HearsayError('UNAVAILABLE', 'a later update has replaced this one'));
     this.#aborter = new AbortController();
     const { signal } = this.#aborter;
-    this.#apply({ ...startUpdate(update, this.#nextId++), isNoticeAtDetails });
+    this.#apply({ ...startUpdate(update, this.#nextId++), isNoticeAtDetails, issues: [] });
     const timer = setInterval(() => this.#countSecond(), 1000);
     const reply = await this.#client
       .update(operation.name, args, { signal })
@@ -95,9 +136,15 @@ export class ShopDriver {
       .finally(() => clearInterval(timer));
     if (signal.aborted) return false;
     this.#apply(finishUpdate(this.shop, update, reply, INSTRUCTIONS));
+    if (reply.kind === 'failed') this.#apply({ issues: reply.issues ?? [] });
     if (update.kind === 'order' && reply.kind === 'done') this.#apply({ tipText: '' });
     await Promise.all(STALE_AFTER[update.kind].map((question) => this.#query(question)));
     return reply.kind === 'done';
+  }
+
+  #load(): void {
+    for (const question of ['motd', 'menu', 'deliveries', 'orders', 'details'] as const)
+      void this.#query(question);
   }
 
   async #query(question: Question): Promise<void> {
@@ -110,9 +157,12 @@ export class ShopDriver {
       .then(({ value }): Reply => ({ kind: 'value', value }), failureOf);
     if (questionOf(this.shop, id) === undefined) return;
     if (wasNotSent(reply)) return this.#query(question);
-    this.#apply(finishQuery(this.shop, question, reply, INSTRUCTIONS));
-    // The price needs a delivery option.
-    if (question === 'deliveries') await this.#query('cost');
+    const finished = finishQuery(this.shop, question, reply, INSTRUCTIONS);
+    const hasNews = finished.notice !== this.shop.notice;
+    this.#apply({ ...finished, ...(hasNews && { isNoticeAtDetails: false }) });
+    // The price needs a delivery option, and follows the menu.
+    if (question === 'deliveries' || (question === 'menu' && isBillOutdated(this.shop)))
+      await this.#query('cost');
   }
 
   #countSecond(): void {
@@ -122,12 +172,13 @@ export class ShopDriver {
 
   #apply(change: Partial<PageShop>): void {
     this.shop = { ...this.shop, ...change };
+    store(`shop ${this.#client.user}`, keptOf(this.shop));
     this.#onChange();
   }
 }
 
 function failureOf(error: unknown): Failure {
   if (!(error instanceof HearsayError)) throw error;
-  const { code, message, definite } = error;
-  return { kind: 'failed', code, message, definite };
+  const { code, message, definite, issues } = error;
+  return { kind: 'failed', code, message, definite, issues };
 }

@@ -1,12 +1,13 @@
 /** Draws the shop: menu, checkout, orders and the user's details. */
 
 import type { ComponentChildren } from 'preact';
-import { useEffect, useMemo, useReducer, useRef, useState } from 'preact/hooks';
-import type { PageClient } from '../../../browser.js';
+import { useEffect, useMemo, useReducer, useRef } from 'preact/hooks';
+import type { ArgumentIssue, PageClient } from '../../../browser.js';
 import type { Bill, Details } from '../../shop/answers.js';
 import {
   billOf,
   cancelQuestion,
+  cartLines,
   checkoutOf,
   chosenDelivery,
   dishCount,
@@ -17,32 +18,37 @@ import {
   noticeOf,
   orderFacts,
   quantityOf,
-  shortageText,
+  readTip,
+  shortagesOf,
   withQuantity,
 } from '../../shop/model.js';
-import { pounds, priceText, readPounds } from '../../shop/money.js';
+import { pounds, priceText } from '../../shop/money.js';
 import { ShopDriver } from './shop-driver.js';
+import { useStored } from './use-stored.js';
 
-export function ShopView({
-  client,
-  lacksMajority,
-}: {
-  client: PageClient;
-  lacksMajority: boolean;
-}) {
+interface ShopProps {
+  readonly client: PageClient;
+  readonly lacksMajority: boolean;
+  /** A hidden shop asks nothing, but still takes the reply to its order. */
+  readonly isHidden: boolean;
+}
+
+export function ShopView({ client, lacksMajority, isHidden }: ShopProps) {
   const [, redraw] = useReducer((count: number) => count + 1, 0);
   const driver = useMemo(() => new ShopDriver(client, () => redraw(null)), [client]);
-  useEffect(() => driver.start(), [driver]);
+  useEffect(() => (isHidden ? undefined : driver.start()), [driver, isHidden]);
   useEffect(() => driver.noteMajority(lacksMajority), [driver, lacksMajority]);
   const { answers, isNoticeAtDetails } = driver.shop;
-  // The form follows the saved details until the user types.
-  const [typed, setTyped] = useState<Texts | null>(null);
-  useEffect(() => setTyped(null), [client.user]);
+  // Each field follows the saved details until the user types in it.
+  const [typed, setTyped] = useStored<Partial<Texts>>(`details ${client.user}`);
+  const latest = useRef(typed);
+  latest.current = typed;
+  if (isHidden) return null;
   const saved = answers.details ? pick(answers.details) : NO_TEXTS;
-  const texts = typed ?? saved;
+  const texts = { ...saved, ...typed };
   const save = async (): Promise<void> => {
-    if (await driver.send({ kind: 'register' }, texts))
-      setTyped((now) => (now === typed ? null : now));
+    if ((await driver.send({ kind: 'register' }, texts)) && latest.current === typed)
+      setTyped(null);
   };
   return (
     <div class="shop">
@@ -55,7 +61,11 @@ export function ShopView({
         <DetailsView
           texts={texts}
           maySave={maySend(driver.shop, { kind: 'register' })}
-          onInput={setTyped}
+          issues={driver.shop.issues}
+          onInput={(change) => {
+            setTyped({ ...typed, ...change });
+            driver.editDetails(Object.keys(change));
+          }}
           onSave={save}
         >
           {answers.details && answers.details.postcode === texts.postcode ? (
@@ -123,7 +133,7 @@ function MenuView({ driver }: { driver: ShopDriver }) {
 function CheckoutView({ driver, isUnsaved }: { driver: ShopDriver; isUnsaved: boolean }) {
   const { shop } = driver;
   const { cart } = shop;
-  const { menu = [], deliveries = [], cost } = shop.answers;
+  const { deliveries = [], cost } = shop.answers;
   const delivery = chosenDelivery(shop);
   const bill = billOf(shop);
   const checkout = checkoutOf(shop);
@@ -146,12 +156,12 @@ function CheckoutView({ driver, isUnsaved }: { driver: ShopDriver; isUnsaved: bo
           }}
         >
           <table>
-            {cost?.items.map(({ item, name, quantity, total }) => (
+            {cartLines(shop).map(({ dish: { item, name, price }, quantity }) => (
               <tr key={item}>
                 <td>
                   {quantity} × {name}
                 </td>
-                <td>{pounds(total)}</td>
+                <td>{pounds(price * quantity)}</td>
               </tr>
             ))}
             {extrasOf(cost).map(([name, pence]) => (
@@ -161,11 +171,7 @@ function CheckoutView({ driver, isUnsaved }: { driver: ShopDriver; isUnsaved: bo
               </tr>
             ))}
           </table>
-          {bill?.short.map(({ item, left }) => (
-            <p class="problem">
-              {menu.find((dish) => dish.item === item)?.name ?? item}: {shortageText(left)}.
-            </p>
-          ))}
+          {cost && shortagesOf(cost).map((shortage) => <p class="problem">{shortage}.</p>)}
           <label>
             Delivery
             <select
@@ -185,8 +191,9 @@ function CheckoutView({ driver, isUnsaved }: { driver: ShopDriver; isUnsaved: bo
               inputMode="decimal"
               value={shop.tipText}
               placeholder="like 1.50"
+              aria-invalid={shop.tip === null}
               onInput={({ currentTarget: { value } }) =>
-                driver.changeOrder({ tipText: value, tip: readPounds(value) })
+                driver.changeOrder({ tipText: value, tip: readTip(value) })
               }
             />
           </label>
@@ -275,10 +282,9 @@ function NoticeView({ driver }: { driver: ShopDriver }) {
   const notice = noticeOf(driver.shop);
   const paragraph = useRef<HTMLParagraphElement>(null);
   // On a phone, the button that has caused the notice can be a screen away.
-  useEffect(
-    () => paragraph.current?.scrollIntoView({ block: 'nearest' }),
-    [driver.shop.notice, driver.shop.sent?.id],
-  );
+  useEffect(() => {
+    if (notice?.question === undefined) paragraph.current?.scrollIntoView({ block: 'nearest' });
+  }, [driver.shop.notice, driver.shop.sent?.id]);
   if (notice === null) return null;
   const resultClass = notice.role === 'good' ? 'good' : 'problem';
   return (
@@ -313,11 +319,21 @@ function Quantity({
   }
   return (
     <span class="quantity">
-      <button type="button" aria-label={`One ${name} less`} onClick={() => onChange(quantity - 1)}>
+      <button
+        type="button"
+        data-repeats
+        aria-label={`One ${name} less`}
+        onClick={() => onChange(quantity - 1)}
+      >
         −
       </button>
       <b>{quantity}</b>
-      <button type="button" aria-label={`One ${name} more`} onClick={() => onChange(quantity + 1)}>
+      <button
+        type="button"
+        data-repeats
+        aria-label={`One ${name} more`}
+        onClick={() => onChange(quantity + 1)}
+      >
         +
       </button>
     </span>
@@ -338,14 +354,16 @@ const NO_TEXTS: Texts = { first: '', last: '', phone: '', postcode: '', address:
 
 function DetailsView({
   texts,
+  issues,
   maySave,
   onInput,
   onSave,
   children,
 }: {
   texts: Texts;
+  issues: readonly ArgumentIssue[];
   maySave: boolean;
-  onInput: (texts: Texts) => void;
+  onInput: (change: Partial<Texts>) => void;
   onSave: () => Promise<void>;
   /** The saved location, and the result of saving. */
   children: ComponentChildren;
@@ -368,8 +386,9 @@ function DetailsView({
               name={name}
               autocomplete={autocomplete}
               required
+              aria-invalid={issues.some(({ path }) => path[0] === name)}
               value={texts[name]}
-              onInput={(event) => onInput({ ...texts, [name]: event.currentTarget.value })}
+              onInput={(event) => onInput({ [name]: event.currentTarget.value })}
             />
           </label>
         ))}

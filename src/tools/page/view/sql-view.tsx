@@ -1,57 +1,24 @@
-/** Runs a read-only statement that the user has typed. */
+/** Shows the form for a read-only statement, and the statement's answer. */
 
 import { useEffect, useMemo, useState } from 'preact/hooks';
-import { thrownText } from '../../../base/errors.js';
-import { type SqlAnswer, STATEMENT_MS } from '../../../base/sql-query.js';
-import type { PageClient } from '../../../browser.js';
-import { needsMoreTime, runSql } from '../../../client/admin/sql.js';
+import { STATEMENT_MS } from '../../../base/sql-query.js';
 import { cellOfSql, type Row } from '../cells.js';
-import { rowCount, RowsView } from './rows-view.js';
+import { RowsView } from './rows-view.js';
 import { Problems } from './problems.js';
+import type { Statement } from './use-statement.js';
 
-interface Outcome {
-  readonly answer?: SqlAnswer;
-  readonly problem?: string;
-  readonly note?: string;
-  readonly mayGetMoreTime?: boolean;
+interface SqlProps {
+  readonly statement: Statement;
+  readonly sql: string;
+  readonly onInput: (sql: string) => void;
+  readonly onUse: (row: Row) => void;
 }
 
-interface Run {
-  readonly stopper: AbortController;
-  readonly beganMs: number;
-}
-
-export function SqlView({
-  client,
-  sql,
-  onInput,
-  onUse,
-}: {
-  client: PageClient;
-  sql: string;
-  onInput: (sql: string) => void;
-  onUse: (row: Row) => void;
-}) {
-  const [outcome, setOutcome] = useState<Outcome>({});
-  const [running, setRunning] = useState<Run | null>(null);
-  // A statement that nobody can see must not keep a reader.
-  useEffect(() => () => running?.stopper.abort(), [running]);
-  const run = async (event: Event, queryMs?: number): Promise<void> => {
+export function SqlView({ statement, sql, onInput, onUse }: SqlProps) {
+  const { outcome, running } = statement;
+  const run = (event: Event, queryMs?: number): void => {
     event.preventDefault();
-    if (running !== null) return;
-    const [stopper, beganMs] = [new AbortController(), performance.now()];
-    setRunning({ stopper, beganMs });
-    setOutcome(({ answer }) => (answer ? { answer } : {}));
-    try {
-      const answer = await runSql(client, sql, { queryMs, signal: stopper.signal });
-      const count = `${answer.truncated ? 'only the first ' : ''}${rowCount(answer.rows.length)}`;
-      setOutcome({ answer, note: `${count}, ${Math.round(performance.now() - beganMs)} ms` });
-    } catch (error) {
-      const mayGetMoreTime = queryMs === undefined && needsMoreTime(error);
-      if (stopper.signal.aborted) setOutcome({ note: 'You cancelled the statement.' });
-      else setOutcome({ problem: thrownText(error), mayGetMoreTime });
-    }
-    setRunning(null);
+    void statement.run(sql, queryMs);
   };
   const { answer, problem, note = 'SQL only reads here. Ctrl+Enter runs it.' } = outcome;
   const rows = useMemo(
@@ -60,7 +27,7 @@ export function SqlView({
   );
   return (
     <>
-      <form class="toolbar" onSubmit={(event) => void run(event)}>
+      <form class="toolbar" onSubmit={run}>
         <textarea
           aria-label="statement"
           rows={3}
@@ -68,7 +35,7 @@ export function SqlView({
           value={sql}
           onInput={(event) => onInput(event.currentTarget.value)}
           onKeyDown={(event) => {
-            if (event.key === 'Enter' && (event.ctrlKey || event.metaKey)) void run(event);
+            if (event.key === 'Enter' && (event.ctrlKey || event.metaKey)) run(event);
           }}
         />
         <button type="submit" class="main" disabled={running !== null}>
@@ -80,7 +47,7 @@ export function SqlView({
           </button>
         )}
         {outcome.mayGetMoreTime && (
-          <button type="button" onClick={(event) => void run(event, STATEMENT_MS.most)}>
+          <button type="button" onClick={(event) => run(event, STATEMENT_MS.most)}>
             Allow {STATEMENT_MS.most / 60_000} minutes
           </button>
         )}

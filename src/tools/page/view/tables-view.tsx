@@ -1,66 +1,44 @@
 /** Lists the service's tables, and browses the rows of one. The front end answers only administrators. */
 
+import { useReducer } from 'preact/hooks';
 import type { PageClient } from '../../../browser.js';
 import { runSql } from '../../../client/admin/sql.js';
 import {
   countOf,
   countText,
-  type Filter,
   layoutsIn,
   type Link,
   linkFrom,
   selectionOf,
-  type Sorting,
   type TableLayout,
 } from '../table-statements.js';
 import { cellOfSql, type Row } from '../cells.js';
+import type { ChosenRow } from '../row-inputs.js';
 import { readPage } from '../table-pages.js';
 import type { Cluster } from './cluster.js';
-import { EMPTY_FILTER, FiltersView } from './filters-view.js';
+import { FiltersView } from './filters-view.js';
 import { RowsView } from './rows-view.js';
 import { SqlView } from './sql-view.js';
 import { Problems } from './problems.js';
+import { ALL_ROWS, type Navigation } from './use-place.js';
 import { useReading } from './use-reading.js';
+import type { Statement } from './use-statement.js';
 import { useStored } from './use-stored.js';
 
 const PAGE_ROWS = 25;
 
-/** What the user has chosen. It outlasts a visit to another tab. */
-export interface Browsing {
-  readonly filters: readonly Filter[];
-  readonly sorting: Sorting | null;
-  /** The offsets of the pages up to the wanted page. Pages of large rows are shorter. */
-  readonly offsets: readonly number[];
-  readonly refreshes: number;
-}
-
-export const ALL_ROWS: Browsing = {
-  filters: [EMPTY_FILTER],
-  sorting: null,
-  offsets: [0],
-  refreshes: 0,
-};
-
-interface TablesProps {
+interface TablesProps extends Navigation {
   readonly cluster: Cluster;
   readonly client: PageClient;
-  readonly browsing: Browsing;
-  readonly onChange: (change: Partial<Browsing>) => void;
-  readonly onUse: (row: Row) => void;
+  readonly statement: Statement;
+  readonly onUse: (row: ChosenRow) => void;
 }
 
-export function TablesView(props: TablesProps) {
-  const { cluster, client, browsing, onChange, onUse } = props;
-  const { filters, sorting, refreshes } = browsing;
-  const [chosen, setChosen] = useStored('table');
-  const [mode, setMode] = useStored('table-mode');
+export function TablesView({ cluster, client, place, go, statement, onUse }: TablesProps) {
+  const { table: chosen, showsSql, filters, sorting } = place;
+  const [refreshes, refresh] = useReducer((count: number) => count + 1, 0);
   const [sql, setSql] = useStored('statement');
-  const showsSql = mode === 'sql';
-  const open = ({ table, filters }: Link): void => {
-    setChosen(table);
-    setMode('rows');
-    onChange({ ...ALL_ROWS, filters, refreshes });
-  };
+  const open = (link: Link): void => go({ ...ALL_ROWS, ...link, showsSql: false });
   // A migration can change the list.
   const { value: tables, problem } = useReading(
     cluster,
@@ -93,20 +71,26 @@ export function TablesView(props: TablesProps) {
         <button
           type="button"
           class={showsSql ? 'sql on' : 'sql'}
-          onClick={() => setMode(showsSql ? 'rows' : 'sql')}
+          onClick={() => go({ showsSql: !showsSql })}
         >
           SQL
         </button>
       </nav>
       {showsSql ? (
         <SqlView
-          client={client}
+          statement={statement}
           sql={sql ?? `${selectionOf(table, filters, sorting)} LIMIT 100`}
           onInput={setSql}
-          onUse={onUse}
+          onUse={(values) => onUse({ values })}
         />
       ) : (
-        <TableView key={table.name} {...props} table={table} onOpen={open} />
+        <TableView
+          key={table.name}
+          {...{ cluster, client, place, go, table, refreshes }}
+          onRefresh={() => refresh(null)}
+          onUse={(values) => onUse({ values, table, tables: tables ?? [] })}
+          onOpen={open}
+        />
       )}
     </section>
   );
@@ -125,16 +109,17 @@ async function countRows(
   return counts;
 }
 
-function TableView({
-  cluster,
-  client,
-  table,
-  browsing,
-  onChange,
-  onUse,
-  onOpen,
-}: TablesProps & { table: TableLayout; onOpen: (link: Link) => void }) {
-  const { filters, sorting, offsets, refreshes } = browsing;
+interface TableProps extends Pick<TablesProps, 'cluster' | 'client' | 'place' | 'go'> {
+  readonly table: TableLayout;
+  readonly refreshes: number;
+  readonly onRefresh: () => void;
+  readonly onUse: (row: Row) => void;
+  readonly onOpen: (link: Link) => void;
+}
+
+function TableView(props: TableProps) {
+  const { cluster, client, place, go, table, refreshes, onRefresh, onUse, onOpen } = props;
+  const { filters, sorting, offsets } = place;
   const offset = offsets.at(-1) ?? 0;
   const wanted = { table, filters, sorting, offset, limit: PAGE_ROWS + 1 };
   const read = (signal: AbortSignal) => readPage((sql) => runSql(client, sql, { signal }), wanted);
@@ -151,7 +136,7 @@ function TableView({
       <FiltersView
         table={table}
         filters={filters}
-        onApply={(applied) => onChange({ filters: applied, offsets: [0] })}
+        onApply={(applied) => go({ filters: applied, offsets: [0] })}
       />
       <Problems texts={[problem, ...(answer?.warnings ?? [])]} />
       <RowsView
@@ -162,24 +147,26 @@ function TableView({
         rows={rows}
         links={{ from: (row, column) => linkFrom(table, row, column), onOpen }}
         sorting={sorting}
-        onSort={(chosen) => onChange({ sorting: chosen, offsets: [0] })}
+        onSort={(chosen) => go({ sorting: chosen, offsets: [0] })}
       />
       <div class="buttons">
         <button
           type="button"
+          data-repeats
           disabled={offsets.length < 2}
-          onClick={() => onChange({ offsets: offsets.slice(0, -1) })}
+          onClick={() => go({ offsets: offsets.slice(0, -1) })}
         >
           Previous
         </button>
         <button
           type="button"
+          data-repeats
           disabled={!hasMore || isLoading}
-          onClick={() => onChange({ offsets: [...offsets, offset + Math.max(rows.length, 1)] })}
+          onClick={() => go({ offsets: [...offsets, offset + Math.max(rows.length, 1)] })}
         >
           Next
         </button>
-        <button type="button" onClick={() => onChange({ refreshes: refreshes + 1 })}>
+        <button type="button" onClick={onRefresh}>
           Refresh
         </button>
         <output class="hint">

@@ -6,7 +6,7 @@ import { shopOperations } from '../../shop/model.js';
 import type { Row } from '../cells.js';
 import { exampleOf, inputOf } from '../examples.js';
 import { type Input, type Part, valueText } from '../fields.js';
-import { valueIn } from '../row-inputs.js';
+import { type ChosenRow, valueIn } from '../row-inputs.js';
 import type { Cluster } from './cluster.js';
 import { findFilms, hasFilms } from '../../films/films.js';
 import { choiceOf, type FilmChoice } from './film-field.js';
@@ -20,26 +20,46 @@ function inputKeyOf([name, field]: Part, definitions: unknown): string {
   return JSON.stringify([name, field.kind, inner, definitions]);
 }
 
+interface Inputs {
+  readonly read: (part: Part) => Input;
+  readonly write: (part: Part, input: Input) => void;
+  /** Whether the row has a value that this field can hold. */
+  readonly isInRow: (part: Part) => boolean;
+}
+
+/** `values` are the current values of the chosen row. */
 export function useInputs(
   { client, api }: Cluster,
   operation: OperationDescription | undefined,
-  row: Row | null,
-): [read: (part: Part) => Input, write: (part: Part, input: Input) => void] {
+  row: ChosenRow | null,
+  values: Row | null,
+): Inputs {
   /** Each input remembers the row over which it was typed, so that only a later row replaces it. */
-  const [inputs, setInputs] = useState<ReadonlyMap<string, { input: Input; row: Row | null }>>(
-    new Map(),
-  );
+  const [inputs, setInputs] = useState<
+    ReadonlyMap<string, { input: Input; row: ChosenRow | null }>
+  >(new Map());
   const saved = useSavedDetails(client, operation);
   const keyOf = (part: Part): string => inputKeyOf(part, api?.components.schemas);
+  const isInRow = ([name, field]: Part): boolean => {
+    const value = valueIn(values ?? {}, name);
+    return value === null || inputOf(field, value) !== undefined;
+  };
+  const editsRow =
+    operation?.kind === 'update' &&
+    operation.arguments.some(({ name }) => valueIn(values ?? {}, name) !== undefined);
   const read = (part: Part): Input => {
     const [name, field] = part;
     const typed = inputs.get(keyOf(part));
-    const ofRow = valueIn(row ?? {}, name);
-    if (ofRow !== undefined && typed?.row !== row) return inputOf(field, ofRow);
+    if (typed?.row === row) return typed.input;
+    if (isInRow(part)) return inputOf(field, valueIn(values ?? {}, name));
+    // An example, or the input for another row, would overwrite this row's data. A checkbox has no empty state.
+    if (editsRow) return field.kind === 'checkbox' && field.isRequired ? 'false' : undefined;
     if (typed !== undefined) return typed.input;
     return inputOf(field, valueIn(saved ?? {}, name)) ?? exampleOf(client?.service ?? '', part);
   };
-  return [read, (part, input) => setInputs((now) => new Map(now).set(keyOf(part), { input, row }))];
+  const write = (part: Part, input: Input): void =>
+    setInputs((now) => new Map(now).set(keyOf(part), { input, row }));
+  return { read, write, isInRow };
 }
 
 /** Returns the user's details while the form shows the food shop's `checkout`. */
@@ -67,7 +87,7 @@ function useSavedDetails(
 /** Holds the chosen film, which is at first the first film of the service. */
 export function useFilm(
   client: PageClient | null,
-  row: Row | null,
+  row: ChosenRow | null,
 ): [FilmChoice, (choice: FilmChoice) => void] {
   const [first, setFirst] = useState<FilmChoice>({ movieId: '', title: '' });
   const [chosen, setChosen] = useState<FilmChoice | null>(null);
@@ -78,7 +98,7 @@ export function useFilm(
     });
   }, [client]);
   useLayoutEffect(() => {
-    const movieId = valueIn(row ?? {}, 'movieId');
+    const movieId = valueIn(row?.values ?? {}, 'movieId');
     if (client === null || !hasFilms(client) || movieId === undefined) return;
     const untitled = { movieId: valueText(movieId), title: '' };
     setChosen(untitled);

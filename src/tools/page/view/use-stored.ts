@@ -1,16 +1,23 @@
 /** Keeps a choice of the user through a reload. Each tab of the browser has its own choices. */
 
 import { useState } from 'preact/hooks';
-import { orElse } from '../../../base/or-else.js';
+import { jsonIn, orElse } from '../../../base/or-else.js';
 
-/** The text is null until the user chooses. */
-export function useStored(name: string): [string | null, (text: string) => void] {
-  const key = `hearsay-${name}`;
-  const [text, setText] = useState(() => sessionStorage.getItem(key));
-  const store = (chosen: string): void => {
-    setText(chosen);
-    // A full storage must not block typing.
-    orElse(() => sessionStorage.setItem(key, chosen), undefined);
+/** Returns null until the user chooses. */
+export const readStored = <Value>(name: string): Value | null =>
+  (jsonIn(sessionStorage.getItem(`hearsay ${name}`) ?? '') ?? null) as Value | null;
+
+/** A full storage must not block typing. */
+export const store = (name: string, value: unknown): void =>
+  orElse(() => sessionStorage.setItem(`hearsay ${name}`, JSON.stringify(value)), undefined);
+
+export function useStored<Value = string>(
+  name: string,
+): [Value | null, (value: Value | null) => void] {
+  const [value, setValue] = useState(() => readStored<Value>(name));
+  const choose = (chosen: Value | null): void => {
+    setValue(chosen);
+    store(name, chosen);
   };
-  return [text, store];
+  return [value, choose];
 }

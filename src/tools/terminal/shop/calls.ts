@@ -11,6 +11,7 @@ import {
   finishUpdate,
   type Instructions,
   INVALID_TIP,
+  isBillOutdated,
   maySend,
   noteMajority,
   type Notice,
@@ -98,6 +99,10 @@ export function placeOrder(state: State, shop: Shop): Step {
       );
     case 'invalid-tip':
       return only(withNotice(state, 'bad', INVALID_TIP));
+    case 'short':
+      return only(
+        withNotice(state, 'warning', `${checkout.shortages.join('; ')}. Press 1 to take fewer.`),
+      );
     case 'no-price': {
       const text = 'The price is loading: press Enter again once you see it.';
       return ask(
@@ -177,6 +182,8 @@ export function shopAnswered(state: State, shop: Shop, id: number, reply: Reply)
     const details = change.answers?.details ?? null;
     return only(withSavedAddress(withKnownDetails(next, shop, details), shop, details));
   }
+  if (question === 'menu' && shop.page === 'checkout' && isBillOutdated({ ...shop, ...change }))
+    return ask(next, ['cost']);
   // The price needs a delivery option.
   const lacksBill =
     shop.page === 'checkout' && shop.answers.cost === undefined && shop.asked.cost === undefined;

@@ -1,7 +1,6 @@
 /** Handles keys on the ordering screen. */
 
-import { INVALID_TIP, quantityOf, withQuantity } from '../../shop/model.js';
-import { readPounds } from '../../shop/money.js';
+import { INVALID_TIP, quantityOf, readTip, withQuantity } from '../../shop/model.js';
 import type { KeyAction } from '../actions.js';
 import { editForm, goToField } from '../form.js';
 import { andThen, only, type Step } from '../request.js';
@@ -126,9 +125,7 @@ function chosenAfter<Id>(
 function edit(state: State, shop: Shop, change: Edit): Step {
   if (shop.page === 'details') return only(editForm(state, shop.operations.register, change));
   const tipField = editField(shop.tipField, change);
-  return ask(withShop(state, { tipField, tip: readPounds(textOf(tipField)), notice: null }), [
-    'cost',
-  ]);
+  return ask(withShop(state, { tipField, tip: readTip(textOf(tipField)), notice: null }), ['cost']);
 }
 
 function run(state: State, shop: Shop): Step {

@@ -13,11 +13,12 @@ import {
   quantityOf,
   shortageText,
 } from '../../shop/model.js';
-import { pounds, priceText } from '../../shop/money.js';
+import { pounds, priceText, readPounds } from '../../shop/money.js';
 import { formLines, inputSpans, widestField } from '../form-pane.js';
 import { cells, type Line, pad, type Role, span, widthOf, wrap } from '../line.js';
 import { around } from '../scroll.js';
 import { draftOf, matchesFilter, type Size, type State } from '../state.js';
+import { textOf } from '../text-field.js';
 import { type CheckoutRow, checkoutRows, chosenOrder, chosenRow, type Shop } from './shop.js';
 
 /** The content of a panel. Lines that do not fit are cut off. */
@@ -91,7 +92,7 @@ const ROWS_FOR_ABOUT = 10;
 
 export const menuPage: DrawPage = (state, shop, left, right) => ({
   left: { title: titleOf(state), lines: menuLines(state, shop, left) },
-  right: { title: 'cart', lines: cartPanel(shop, right) },
+  right: { title: 'cart', lines: cartPanel(shop, right, 'Press 2 for delivery and price.') },
 });
 
 const titleOf = ({ filters: { menu } }: State): string => (menu === '' ? 'menu' : `menu /${menu}`);
@@ -144,7 +145,7 @@ function rowText(name: string, price: string, left: string, cart: string, column
   ].join('');
 }
 
-function cartPanel(shop: Shop, { columns, rows }: Size): Line[] {
+function cartPanel(shop: Shop, { columns, rows }: Size, hint: string): Line[] {
   const lines = cartLines(shop);
   if (lines.length === 0) {
     return wrap('Empty. Choose a dish with the arrow keys; Enter adds it.', columns, 'faint');
@@ -157,7 +158,7 @@ function cartPanel(shop: Shop, { columns, rows }: Size): Line[] {
   });
   const below: Line[] = [
     [span(justify('subtotal', pounds(cartValue(shop)), columns), 'strong')],
-    ...wrap('Press 2 for delivery and price.', columns, 'faint'),
+    ...wrap(hint, columns, 'faint'),
   ];
   const room = rows - below.length;
   return [...dishes.slice(0, room), ...below];
@@ -199,7 +200,14 @@ function rowLines(shop: Shop, row: CheckoutRow, isChosen: boolean, columns: numb
         [
           span(isChosen ? ' ▸ Tip         £ ' : '   Tip         £ '),
           ...inputSpans(shop.tipField, TIP_WIDTH, isChosen),
-          span(shop.tip === null ? '  not an amount' : '', 'bad'),
+          span(
+            shop.tip === null
+              ? readPounds(textOf(shop.tipField)) === null
+                ? '  not an amount'
+                : '  too large'
+              : '',
+            'bad',
+          ),
         ],
       ];
     case 'address': {
@@ -262,8 +270,10 @@ function billPanel(shop: Shop, { columns, rows }: Size): Line[] {
     return wrap('The cart is empty: press 1 and add something to it.', columns, 'faint');
   }
   const { cost } = shop.answers;
-  if (shop.tip === null) return wrap('Correct the tip to see the bill.', columns, 'faint');
-  if (cost === undefined) return [];
+  if (cost === undefined) {
+    const hint = shop.tip === null ? 'Correct the tip to see the bill.' : '';
+    return cartPanel(shop, { columns, rows }, hint);
+  }
   const notes = new Map(cost.short.map(({ item, left }) => [item, shortageText(left)]));
   const lines = billLines(cost, columns, rows, notes);
   // Fade the outdated bill until the new bill arrives.

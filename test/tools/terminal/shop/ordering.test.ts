@@ -5,7 +5,7 @@ import { initialShop } from '../../../../src/tools/terminal/shop/shop.js';
 import { hungry } from '../../../../src/services/hungry/hungry.js';
 import { OPERATIONS } from '../fake-client.js';
 import { pressed, screenOf, textsIn } from '../support.js';
-import { atCheckout, cartOf, Customer } from './customer.js';
+import { atCheckout, cartOf, Customer, readyToOrder } from './customer.js';
 
 const TIMEOUT = { code: 'TIMEOUT', definite: false } as const;
 
@@ -175,6 +175,66 @@ describe('the checkout', () => {
     customer.press('enter', 'down', 'down', 'enter');
     expect(customer.screen).to.include('A tip is an amount in pounds like 1.50');
     expect(customer.shop.sent).to.equal(null);
+  });
+
+  it('takes no tip above the limit, and still shows the dishes', async () => {
+    const customer = await atCheckout();
+    customer.press('end', 'up', 'up');
+    customer.type('1001');
+    expect(customer.screen).to.include('too large').and.include('2 × Tomato Soup');
+    expect(customer.screen).not.to.include('pence');
+  });
+
+  const setSoup = ({ service }: Customer, price: number, stock = 10): unknown =>
+    service.update('setItem', { item: 'soup', name: 'Tomato Soup', price, stock }, 'admin');
+
+  it('follows the price and the stock of its dishes', async () => {
+    const customer = await readyToOrder();
+    setSoup(customer, 1250);
+    customer.notify('menu');
+    expect(customer.screen)
+      .to.include('Place the order: £27.99')
+      .and.include('now costs £12.50, not £4.50');
+    setSoup(customer, 1250, 1);
+    customer.notify('menu');
+    customer.isHeld = true;
+    customer.press('enter');
+    expect(customer.screen).to.include('Tomato Soup: only 1 left. Press 1');
+    expect(customer.waiting).to.deep.equal([]);
+  });
+
+  it("keeps its bill through other customers' orders", async () => {
+    const customer = await readyToOrder();
+    setSoup(customer, 450, 2);
+    customer.isHeld = true;
+    customer.notify('menu');
+    customer.answerOne('menu');
+    expect(customer.waiting).to.deep.equal([]);
+  });
+
+  it('orders at no other total than the shown one, higher or lower', async () => {
+    for (const [price, total] of [
+      [1250, '£27.99'],
+      [100, '£4.99'],
+    ] as const) {
+      const customer = await readyToOrder();
+      setSoup(customer, price);
+      customer.press('enter');
+      expect(customer.screen).to.include(`Not ordered: the total is now ${total}, not £11.99`);
+      customer.press('enter');
+      expect(customer.screen).to.include(`Order 1 is placed: ${total}`);
+    }
+  });
+
+  it('ends the error of a query with its next answer', async () => {
+    const customer = await atCheckout();
+    customer.isHeld = true;
+    customer.press('enter');
+    customer.fail('cost', TIMEOUT);
+    expect(customer.shop.failed).to.deep.equal(['cost']);
+    customer.notify('cost');
+    customer.answer();
+    expect(customer.shop).to.deep.include({ failed: [], notice: null });
   });
 
   it('orders nothing from an empty cart, and nothing whose price is not on the screen', async () => {

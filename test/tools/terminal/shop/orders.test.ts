@@ -22,6 +22,7 @@ describe('an order', () => {
       tip: 0,
       postcode: 'OX1 1DP',
       address: 'The Deanery, Oxford',
+      total: 1199,
     });
     customer.answer();
     expect(customer.screen).to.include('Order 1 is placed: £11.99 in total.');
@@ -33,7 +34,7 @@ describe('an order', () => {
       .to.match(/orderId +1/)
       .and.match(/total +1199/);
     expect(customer.state.exchanges[0]?.request).to.equal(
-      `checkout items='[{"item":"soup","quantity":2}]' delivery=standard tip=0 postcode='OX1 1DP' address='The Deanery, Oxford'`,
+      `checkout items='[{"item":"soup","quantity":2}]' delivery=standard tip=0 postcode='OX1 1DP' address='The Deanery, Oxford' total=1199`,
     );
   });
 
@@ -58,7 +59,9 @@ describe('an order', () => {
     const items = [{ item: 'soup', quantity: 9 }];
     customer.service.update('order', { items, delivery: 'collect' }, 'bob');
     customer.press('enter');
-    expect(textsIn(customer.state, 'bad').join()).to.include('Not ordered: not enough left: soup');
+    expect(textsIn(customer.state, 'bad').join()).to.include(
+      'Not ordered: Tomato Soup: only 1 left',
+    );
     expect(cartOf(customer)).to.deep.equal({ soup: 2 });
     expect(customer.screen).to.include('only 1 left');
     customer.press('1');
