@@ -349,11 +349,15 @@ export abstract class Cluster {
   #onSent(node: Node, link: LinkId, message: Travelling): void {
     this.audit.sent(node, message);
     this.onSend(node, message);
-    if (link !== FRONTEND_LINK) return this.network.send(node.place, link, message);
+    if (link !== FRONTEND_LINK) return this.transmit(node, link, message);
     if (!('requestId' in message) || node.state === null) return;
     const answers = this.answers.get(message.requestId) ?? [];
     answers.push({ from: node.state.self.memberId, answer: message as Answer });
     this.answers.set(message.requestId, answers);
+  }
+
+  protected transmit({ place }: Node, link: LinkId, message: Travelling): void {
+    this.network.send(place, link, message);
   }
 
   #onOutside(node: Node, effect: OutsideEffect): void {

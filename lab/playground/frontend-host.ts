@@ -96,6 +96,9 @@ export class FrontendHost {
     const state = this.#state;
     this.#step(event);
     while (state.newQueries.length + state.gathered.length > 0) this.#step({ kind: 'turn-end' });
+    // Cancelling a sale's second copy only saves work. It would add a step, and links count the steps.
+    if (event.kind === 'replica-message' && event.message.kind === 'forced-answered')
+      state.toCancel.clear();
     if (state.toCancel.size > 0) this.#step({ kind: 'flush' });
   }
 

@@ -83,6 +83,12 @@ export class Player {
     return SITUATIONS[SITUATIONS.indexOf(this.situation) + 1] ?? null;
   }
 
+  /** The situation that Back turns to, if a first step is shown. */
+  get prequel(): Situation | null {
+    if (this.posed !== null || this.index > 0) return null;
+    return SITUATIONS[SITUATIONS.indexOf(this.situation) - 1] ?? null;
+  }
+
   readonly isShown = (step: Step): boolean => this.showsHeartbeats || !step.isRoutine;
 
   /** A link can have actions for which its situation has no controls. The page then shows everything. */
@@ -123,6 +129,14 @@ export class Player {
 
   back(): void {
     this.goTo(this.stops.findLast((index) => index < this.index) ?? 0);
+  }
+
+  /** Takes a step back, or turns from a first step to the lesson of the situation before. */
+  previous(): void {
+    const { prequel } = this;
+    if (prequel === null) return this.back();
+    this.begin(prequel);
+    if (prequel.end !== null) this.goTo(this.timeline.playScript().length - 1);
   }
 
   forward(): void {

@@ -1,8 +1,9 @@
 /** The state of the world after one step, as plain data. Later steps do not change a scene. */
 
 import { assert } from '../../src/base/assert.js';
-import { compareNames, type Origin } from '../../src/base/ids.js';
-import type { Counts, Excerpt, Inspection } from '../../src/base/inspection.js';
+import { compareNames } from '../../src/base/ids.js';
+import type { Inspection } from '../../src/base/inspection.js';
+import { withColumns } from '../../src/client/status/inspection-notes.js';
 import type { ForcedEntry } from '../../src/log/forced-log.js';
 import { inspect } from '../../src/replica/inspection.js';
 import type { Past } from '../../src/timestamp/past.js';
@@ -88,25 +89,7 @@ export function sceneOf(world: World, earlier?: Scene, stepped?: ReadonlySet<str
 /** Gives an inspection the scene's columns. An origin that has left the timestamps keeps its final count. */
 function widened(inspection: Inspection, origins: readonly string[], { state }: Node): Inspection {
   if (inspection.origins.length === origins.length) return inspection;
-  const wide = (counts: Counts, finals?: ReadonlyMap<Origin, number>): Counts =>
-    origins.map(
-      (origin) => counts[inspection.origins.indexOf(origin)] ?? finals?.get(origin as Origin) ?? 0,
-    );
-  const held = (counts: Counts): Counts => wide(counts, state?.membership.dropped);
-  const rows = <Row extends { prev: Counts }>({ total, items }: Excerpt<Row>): Excerpt<Row> => ({
-    total,
-    items: items.map((row) => ({ ...row, prev: wide(row.prev) })),
-  });
-  return {
-    ...inspection,
-    origins,
-    replicaTimestamp: held(inspection.replicaTimestamp),
-    valueTimestamp: held(inspection.valueTimestamp),
-    table: inspection.table.map((row) => ({ ...row, timestamp: held(row.timestamp) })),
-    requests: rows(inspection.requests),
-    early: rows(inspection.early),
-    log: rows(inspection.log),
-  };
+  return withColumns(inspection, origins, state?.membership.dropped);
 }
 
 function replicaOf({ state, service }: Node): RunningReplica | null {

@@ -63,6 +63,10 @@ describe("the playground's exercises", function () {
           player.answer = right.with(field, number === 0 ? 1 : number - 1);
           expect(player.verdict?.state, `variant ${variant}`).to.equal('failed');
         }
+        const lesson = player.situation.end?.lesson ?? '';
+        expect(player.verdict?.reason.replace(lesson, '').replaceAll(/\w+-\d/g, ''))
+          .to.match(/\d/)
+          .and.not.to.match(/undefined|NaN|\[\]/);
         return right.join();
       });
       expect(new Set(answers).size).to.be.greaterThan(1);

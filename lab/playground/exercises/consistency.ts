@@ -2,10 +2,10 @@
 
 import { HOURS, STARS } from '../actions.js';
 import { REPLICAS } from '../cast.js';
-import { listOf } from '../notation.js';
+import { listOf, writeTimeText } from '../notation.js';
 import { agreed, atOnce, calm, cue, forget, gossip, rate, read, schedule } from '../script.js';
 import type { Exercise } from './exercise.js';
-import { outcomesIn, starsIn } from './observations.js';
+import { outcomesIn, replicaAt, seenAt, starsIn, valueAt } from './observations.js';
 import { between, OWN_FRONTENDS, route, shuffled } from './set-up.js';
 
 const causal: Exercise = {
@@ -40,6 +40,10 @@ const causal: Exercise = {
         form: 'options',
         labels: history.map((stars) => `${stars}★`),
         observe: (steps) => [history.findIndex((stars) => stars === starsIn(outcomesIn(steps)[0]))],
+        explain([first]) {
+          const column = REPLICAS.indexOf(source);
+          return `Bob has seen ${source}:${seenAt(first, 'Bob')[column]}, and ${asked} has ${source}:${valueAt(first, asked)[column]}.`;
+        },
       },
     };
   },
@@ -85,6 +89,10 @@ const fresh: Exercise = {
         observe: (steps) => [
           [old, latest, undefined].indexOf(starsIn(outcomesIn(steps)[0]) as typeof old),
         ],
+        explain() {
+          const informed = reached.filter((name) => holders.some((holder) => holder === name));
+          return `The front end gets ${reached.length} of the 2 reports that it needs. The ${latest}★ are at ${informed.length} of the replicas that it reaches.`;
+        },
       },
     };
   },
@@ -124,6 +132,10 @@ const conflict: Exercise = {
           const final = REPLICAS.map((name) => steps.at(-1)?.scene.replicas[name]?.show?.hour);
           const agreedOn = options.findIndex((hour) => final.every((each) => each === hour));
           return [agreedOn < 0 ? options.length : agreedOn];
+        },
+        explain([first]) {
+          const writes = REPLICAS.flatMap((name) => replicaAt(first, name).show ?? []);
+          return `The write times are ${listOf(writes.map(({ hour, stamp }) => `${writeTimeText(stamp)} for ${hour} pm`))}.`;
         },
       },
     };

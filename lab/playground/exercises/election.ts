@@ -40,6 +40,8 @@ const majority: Exercise = {
           const [isRated, isSold] = outcomesIn(steps).map(({ kind }) => kind === 'updated');
           return [Number(isRated) + 2 * Number(isSold)];
         },
+        explain: () =>
+          `Bob’s requests get to a group of ${reached[0] === alone ? 1 : 2} of the 3 replicas, and a majority is 2.`,
       },
     };
   },
@@ -77,6 +79,10 @@ const survivors: Exercise = {
         observe(steps) {
           const { order, tickets } = replicaAt(steps.at(-1), behind);
           return [order.commit, tickets];
+        },
+        explain([first]) {
+          const { order, tickets } = replicaAt(first, ahead);
+          return `${ahead} has ${order.last} entries and ${tickets} tickets left, and the empty entry is number ${order.last + 1}.`;
         },
       },
     };

@@ -19,6 +19,8 @@ export interface Prediction {
   readonly labels: readonly string[];
   /** Reads the right answer from the steps of the whole script. */
   readonly observe: (steps: readonly Step[]) => Answer;
+  /** Works the answer out with the numbers of this variant, for a student who was wrong. */
+  readonly explain: (steps: readonly Step[]) => string;
 }
 
 /** The student acts until something happens. */

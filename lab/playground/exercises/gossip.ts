@@ -2,9 +2,10 @@
 
 import { nameOf, type Origin } from '../../../src/base/ids.js';
 import { REPLICAS } from '../cast.js';
+import { countsText } from '../notation.js';
 import { about, agreedAmong, atOnce, cue, gossip } from '../script.js';
 import type { Exercise } from './exercise.js';
-import { replicaAt } from './observations.js';
+import { replicaAt, reportedAt, valueAt } from './observations.js';
 import {
   between,
   isolate,
@@ -55,6 +56,8 @@ const select: Exercise = {
             records.filter(({ origin }) => nameOf(origin) === name).map(({ seq }) => seq);
           return REPLICAS.map((name) => new Set(numbersOf(name)).size);
         },
+        explain: ([first]) =>
+          `${sender} has ${countsText(valueAt(first, sender))}, and ${receiver} has reported ${countsText(reportedAt(first, sender, receiver))}.`,
       },
     };
   },
@@ -90,6 +93,10 @@ const discard: Exercise = {
         observe(steps) {
           const lengthAt = (at: number) => replicaAt(steps.at(at), saver).inspection.log.total;
           return [lengthAt(0) - lengthAt(-1), lengthAt(-1)];
+        },
+        explain([first]) {
+          const reportOf = (peer: typeof near) => countsText(reportedAt(first, saver, peer));
+          return `${saver} has ${countsText(valueAt(first, saver))}. ${near} has reported ${reportOf(near)}, and ${far} ${reportOf(far)}.`;
         },
       },
     };

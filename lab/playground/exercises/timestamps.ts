@@ -4,7 +4,7 @@ import { REPLICAS } from '../cast.js';
 import { countsText } from '../notation.js';
 import { agreedAmong, atOnce, calm, cue, gossip, read } from '../script.js';
 import type { Exercise } from './exercise.js';
-import { hasTraced, valueAt } from './observations.js';
+import { hasTraced, seenAt, valueAt } from './observations.js';
 import {
   between,
   isolate,
@@ -54,6 +54,8 @@ const covers: Exercise = {
           const [first, second] = peers.map((peer) => lacking.includes(REPLICAS.indexOf(peer)));
           return [Number(first) + 2 * Number(second)];
         },
+        explain: ([first]) =>
+          `Ann has ${countsText(seenAt(first, 'Ann'))}, and ${asked} has ${countsText(valueAt(first, asked))}.`,
       },
     };
   },
@@ -87,6 +89,8 @@ const merge: Exercise = {
         form: 'fields',
         labels: REPLICAS,
         observe: (steps) => valueAt(steps.at(-1), one),
+        explain: ([first]) =>
+          `${one} has ${countsText(valueAt(first, one))}, and ${other} has ${countsText(valueAt(first, other))}.`,
       },
     };
   },

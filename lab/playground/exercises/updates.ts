@@ -2,10 +2,10 @@
 
 import { STARS } from '../actions.js';
 import { CLIENTS, REPLICAS } from '../cast.js';
-import { listOf } from '../notation.js';
+import { countsText, listOf } from '../notation.js';
 import { agreed, atOnce, calm, cue, cut, gossip, isTravelling, kill, rate } from '../script.js';
 import type { Exercise } from './exercise.js';
-import { hasTraced, outcomesIn, valueAt } from './observations.js';
+import { hasTraced, outcomesIn, seenAt, valueAt } from './observations.js';
 import { between, OWN_FRONTENDS, route, scatter, shuffled, visit, write } from './set-up.js';
 
 const accept: Exercise = {
@@ -34,6 +34,10 @@ const accept: Exercise = {
         labels: REPLICAS,
         observe: (steps) =>
           steps.findLast(({ topic }) => topic === 'learns')?.vectors.at(-1)?.counts ?? [],
+        explain([first]) {
+          const own = valueAt(first, accepting)[REPLICAS.indexOf(accepting)] ?? 0;
+          return `Ann’s prev is ${countsText(seenAt(first, 'Ann'))}. The own count of ${accepting} is ${own}, so the new record is ${accepting}:${own + 1}.`;
+        },
       },
     };
   },
@@ -70,6 +74,10 @@ const copies: Exercise = {
         labels: ['An error', 'Stored on 1 disk', 'Stored on 2 disks', 'Stored on 3 disks'],
         observe: (steps) =>
           outcomesIn(steps).map((each) => (each.kind === 'updated' ? each.message.copies : 0)),
+        explain() {
+          const reached = REPLICAS.filter((name) => !lost.includes(name));
+          return `fe-1 reaches ${reached.length} of the 3 replicas${reached.length === 0 ? '' : `: ${listOf(reached)}`}.`;
+        },
       },
     };
   },
@@ -111,6 +119,10 @@ const retry: Exercise = {
           valueAt(steps.at(-1), watched).reduce((sum, count) => sum + count),
           steps.filter((step) => step.host === watched && hasTraced(step, 'executed rate')).length,
         ],
+        explain() {
+          const added = second.filter((name) => !first.includes(name));
+          return `The first attempt reaches ${listOf(first)}, which makes ${first.length}. The retry adds ${added.length}${added.length === 0 ? '' : `, at ${listOf(added)}`}.`;
+        },
       },
     };
   },

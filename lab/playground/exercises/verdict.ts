@@ -18,11 +18,16 @@ export function verdictOf(
 ): Verdict {
   if (task.kind === 'goal') return verdictOfGoal(task, timeline, index);
   if (answer === null) return { state: 'open', heading: '', reason: '' };
-  const right = task.observe(timeline.playScript());
+  const steps = timeline.playScript();
+  const right = task.observe(steps);
   const reason = timeline.plan.situation.end?.lesson ?? '';
   return right.join() === answer.join()
     ? { state: 'solved', heading: `Right: ${answerText(task, right)}.`, reason }
-    : { state: 'failed', heading: `Wrong. The run gives: ${answerText(task, right)}.`, reason };
+    : {
+        state: 'failed',
+        heading: `Wrong. The run gives: ${answerText(task, right)}.`,
+        reason: `${task.explain(steps)} ${reason}`,
+      };
 }
 
 function answerText({ form, labels }: Prediction, answer: Answer): string {

@@ -1,11 +1,12 @@
 /** Shows the choice of situations and exercises, and the controls that move through time. */
 
+import type { ButtonHTMLAttributes } from 'preact';
 import { EXERCISES } from '../exercises/index.js';
 import { PARTS, SITUATIONS } from '../situations.js';
 import { openGuide } from './guide-view.js';
 import type { Controlled } from './props.js';
 
-/** The names of the exercises that the student has solved since the page was loaded. */
+/** The names of the exercises that the student has solved. */
 type Props = Controlled & { readonly solved: ReadonlySet<string> };
 
 export function ControlsView({ player, change, solved }: Props) {
@@ -13,17 +14,23 @@ export function ControlsView({ player, change, solved }: Props) {
   const position = stops.indexOf(index);
   const count = `Step ${position} of ${stops.length - 1}`;
   const isInteractive = player.has('diagram');
-  const button = (label: string, title: string, how: () => void, name = '') => (
+  const button = (
+    label: string,
+    title: string,
+    how: () => void,
+    more: ButtonHTMLAttributes = {},
+  ) => (
     <button
       type="button"
-      class={name}
       title={title}
       disabled={awaitsAnswer}
       onClick={() => change(how)}
+      {...more}
     >
       {label}
     </button>
   );
+  const stepping = { 'data-repeats': true, disabled: awaitsAnswer };
   const firstExercise =
     EXERCISES.find(({ chapter }) => chapter === situation.chapter) ?? EXERCISES[0];
   return (
@@ -33,9 +40,12 @@ export function ControlsView({ player, change, solved }: Props) {
       </h1>
       <Choice {...{ player, change, solved }} />
       <div class="buttons transport">
-        {button('Back', 'Left arrow', () => player.back())}
-        {button(isPlaying ? 'Pause' : 'Play', 'Space', () => player.toggle(), 'play')}
-        {button('Next', 'Right arrow', () => player.next(), 'main')}
+        {button('Back', 'Left arrow', () => player.previous(), {
+          ...stepping,
+          disabled: index === 0 && player.prequel === null,
+        })}
+        {button(isPlaying ? 'Pause' : 'Play', 'Space', () => player.toggle(), { class: 'play' })}
+        {button('Next', 'Right arrow', () => player.next(), { ...stepping, class: 'main' })}
         {isInteractive && button('Skip', 'Step on until no message travels', () => player.skip())}
       </div>
       {isInteractive && (

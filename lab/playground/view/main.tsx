@@ -2,6 +2,8 @@
 
 import { render } from 'preact';
 import { useEffect, useReducer, useRef, useState } from 'preact/hooks';
+import { orElse } from '../../../src/base/or-else.js';
+import { ignoreDoubleClicks } from '../../../src/tools/page/view/double-clicks.js';
 import type { Action } from '../actions.js';
 import { fragmentOf } from '../address.js';
 import { REPLICAS } from '../cast.js';
@@ -25,10 +27,11 @@ const ADDRESS_DELAY_MS = 300;
 
 const VARIANTS = 9999;
 
+const SOLVED_KEY = 'hearsay-solved';
+
 function Playground({ player }: { player: Player }) {
   const [, redraw] = useReducer((count: number) => count + 1, 0);
   const [selection, select] = useState<Selection | null>(null);
-  const [solved] = useState(() => new Set<string>());
   const change = (how: (player: Player) => void): void => {
     const { situation } = player;
     try {
@@ -43,7 +46,7 @@ function Playground({ player }: { player: Player }) {
   };
   const act = (action: Action): void => change(() => player.act(action));
   const { step, isPlaying, problem, posed, verdict } = player;
-  if (verdict?.state === 'solved') solved.add(player.situation.name);
+  const solved = useSolved(verdict?.state === 'solved' ? player.situation.name : null);
   useAddress(player);
 
   useEffect(() => {
@@ -105,6 +108,20 @@ function Playground({ player }: { player: Player }) {
   );
 }
 
+/** Returns the solved exercises, which this browser remembers if it allows storage. Adds `latest`. */
+function useSolved(latest: string | null): ReadonlySet<string> {
+  const [solved] = useState(() => new Set(storedSolved()));
+  if (latest !== null && !solved.has(latest)) {
+    // Another tab may have solved others meanwhile.
+    for (const name of [...storedSolved(), latest]) solved.add(name);
+    orElse(() => localStorage.setItem(SOLVED_KEY, JSON.stringify([...solved])), undefined);
+  }
+  return solved;
+}
+
+const storedSolved = (): readonly string[] =>
+  orElse(() => [...(JSON.parse(localStorage.getItem(SOLVED_KEY) ?? '[]') as string[])], []);
+
 /** Keeps the run in the address. Each situation gets its own entry in the browser's history. */
 function useAddress({ address, situation, problem }: Player): void {
   const fragment = fragmentOf(address);
@@ -129,9 +146,9 @@ function commandOf(event: KeyboardEvent): ((player: Player) => void) | null {
   const isIn = (selector: string): boolean =>
     target instanceof Element && target.closest(selector) !== null;
   if (altKey || ctrlKey || metaKey || isIn('[type=number], dialog')) return null;
-  // A key that is held down stops at the lesson.
+  // A key that is held down stays within its situation.
   if (key === 'ArrowRight') return (player) => (repeat && player.sequel !== null) || player.next();
-  if (key === 'ArrowLeft') return (player) => player.back();
+  if (key === 'ArrowLeft') return (player) => (repeat && player.index === 0) || player.previous();
   if (key === ' ' && !isIn('button, input, select, summary, [role=button]'))
     return (player) => player.toggle();
   return null;
@@ -139,5 +156,6 @@ function commandOf(event: KeyboardEvent): ((player: Player) => void) | null {
 
 const drawVariant = (): number => 1 + Math.floor(Math.random() * VARIANTS);
 
+ignoreDoubleClicks();
 const root = document.getElementById('playground');
 if (root !== null) render(<Playground player={new Player(location.hash, drawVariant)} />, root);
