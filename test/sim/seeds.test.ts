@@ -5,6 +5,7 @@ import { makeComponents } from '../../lab/sim/components.js';
 import { FAULT_KINDS } from '../../lab/sim/faults.js';
 import { BRANCH_FAULTS } from '../../lab/sim/faults/branches.js';
 import type { FaultKind } from '../../lab/sim/faults/fault.js';
+import { crashWithinGroup } from '../../lab/sim/faults/views.js';
 import { drawPlan, type Plan } from '../../lab/sim/plan.js';
 import {
   type PlayComponents,
@@ -58,9 +59,12 @@ const REGRESSIONS = new Map([
 ]);
 
 function planOf(seed: number): Plan {
-  if (SEEDS_WITH_ALL_CLIENTS.has(seed)) return { ...drawPlan(seed), hasHomes: false };
-  // Further devices and clients would change the schedule in which these seeds have failed.
-  const plan = { ...drawPlan(seed), hasShops: false, hasFolders: false, hasHomes: false };
+  // Further faults, devices and clients would change the schedule in which these seeds have failed.
+  const whole = drawPlan(seed);
+  const faults = whole.faults.filter((fault) => fault !== crashWithinGroup);
+  const earlier = { ...whole, faults, hasHomes: false, hasStock: false };
+  if (SEEDS_WITH_ALL_CLIENTS.has(seed)) return earlier;
+  const plan = { ...earlier, hasShops: false, hasFolders: false };
   return CALL_REGRESSIONS.has(seed)
     ? { ...plan, hasBuiltInKv: true, hasTickets: false, hasTransactions: false }
     : plan;
@@ -99,7 +103,8 @@ describe('the simulator', function () {
   // A seed fails if one of its faults never strikes.
   it('draws every kind of fault', () => {
     const names = new Set(drawn.flatMap(({ faults }) => faults.map(({ name }) => name)));
-    expect([...names]).to.have.members([...FAULT_KINDS, ...BRANCH_FAULTS].map(({ name }) => name));
+    const kinds = [...FAULT_KINDS, ...BRANCH_FAULTS, crashWithinGroup];
+    expect([...names]).to.have.members(kinds.map(({ name }) => name));
   });
 
   for (const kind of ['lost', 'duplicated', 'reordered']) {

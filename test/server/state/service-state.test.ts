@@ -15,7 +15,8 @@ import { VectorTimestamp } from '../../../src/timestamp/vector-timestamp.js';
 const [ORIGIN] = ORIGINS as [(typeof ORIGINS)[0]];
 
 /** Checking looks at no state. */
-const state = new ServiceState(kv, {} as StateDatabase, { tellFault: () => {} });
+const NO_DATA = { get: () => undefined } as unknown as StateDatabase;
+const state = new ServiceState(kv, NO_DATA, { tellFault: () => {} });
 
 const CAUSAL: UpdateBody = { ...aBody(0, 1), operation: 'set', args: { key: 'k', value: 1 } };
 const FORCED: UpdateBody = { ...aBody(0, 2), operation: 'put', args: { key: 'k', value: 1 } };
@@ -86,7 +87,7 @@ describe('ServiceState', () => {
   });
 
   it('looks at no state, also where the update has a precondition: the front end has asked (A9)', () => {
-    const films = new ServiceState(movies, {} as StateDatabase, { tellFault: () => {} });
+    const films = new ServiceState(movies, NO_DATA, { tellFault: () => {} });
     const who = { session: session(1), n: 1, stamp: { physicalMs: 5, logical: 0 }, user: '42' };
     const what = { operation: 'create', args: { movieId: 1, rating: 4 } };
     const body = films.engine.judge({ ...who, ...what });
