@@ -99,11 +99,11 @@ export class Cashiers {
   #fateOf(home: string, { lostDisks, doubtedDisks }: SimulatedScene): DiskFate {
     const isOwn = (id: MemberId): boolean => nameOf(id) === home;
     if ([...doubtedDisks].some(isOwn)) return 'doubted';
+    // A retry may have given a lost decision a second record.
     const hasLost = this.#world
       .discardedRecords()
-      .some(
-        ({ update, creator, isGone }) => isGone && isOwn(creator) && update.startsWith('cashier'),
-      );
+      .filter(({ creator, isGone }) => isOwn(creator) && (isGone || lostDisks.has(creator)))
+      .some(({ update }) => this.#oracle.isOfCashier(update));
     return hasLost && lostDisks.size > 0 ? 'lost' : 'intact';
   }
 

@@ -28,6 +28,8 @@ export class HomeOracle {
   readonly #highest = new Map<string, number>();
   /** By home, the first slip that a replica has executed before its predecessor, or that has not set the stock. */
   readonly #outOfOrder = new Map<string, string>();
+  /** The write times of all decisions. Each contains its session. */
+  readonly #stamps = new Set<string>();
   #isOver = false;
 
   observe(service: Service): Service {
@@ -47,9 +49,16 @@ export class HomeOracle {
     this.#highest.set(call.home, Math.max(this.#highest.get(call.home) ?? 0, outcome.number));
   }
 
-  #onExecuted({ db, args, operation, result, decided = result }: Execution): void {
+  /** Whether the session of an update has rung at a till. Prepared updates have sessions of their own. */
+  isOfCashier(update: string): boolean {
+    const [session = ''] = update.split(':');
+    return [...this.#stamps].some((stamp) => stamp.includes(session));
+  }
+
+  #onExecuted({ db, args, operation, stamp, result, decided = result }: Execution): void {
     const call = RINGS.includes(operation) ? this.#calls.get(String(args['tag'])) : undefined;
     if (call === undefined || decided === undefined || this.#isOver) return;
+    this.#stamps.add(stamp);
     const outcome = decided.kind === 'refused' ? decided.message : (decided.value as Slip);
     if (!call.decisions.some((each) => isDeepStrictEqual(each, outcome)))
       call.decisions.push(outcome);
