@@ -18,11 +18,14 @@ export const PASSWORD = 'horse';
 /** A page learns of the end of its session when its token expires. */
 const TOKEN_SECONDS = 10;
 
+/** Five processes each compile the service. */
+const START_MS = 150_000;
+
 export class TemplateSite {
   readonly project = new ProjectCopy([]);
   cable!: Cable;
   #frontends: string[] = [];
-  #cluster: ChildProcess | undefined;
+  readonly #children: ChildProcess[] = [];
   #login: ChildProcess | undefined;
   #nginx: Nginx | undefined;
   readonly #clients: BackupClient[] = [];
@@ -52,8 +55,7 @@ export class TemplateSite {
     this.cable = await Cable.open();
     const access = ['--token-key', 'login.key', '--allow-origin', this.url];
     const up = ['up', '2', '3', '--no-client', '--data', 'data', '--service', 'tasks/service.ts'];
-    const [cluster, said] = await this.#spawn([hearsay, ...up, ...access], /^ready$/m);
-    this.#cluster = cluster;
+    const [, said] = await this.#spawn([hearsay, ...up, ...access], /^ready$/m);
     this.#frontends = said.match(/(?<=^fe-\d pid \d+ )\S+/gm) ?? [];
 
     const port = await reservePort();
@@ -104,7 +106,7 @@ export class TemplateSite {
   async close(): Promise<void> {
     await Promise.all(this.#clients.map((client) => client.close()));
     this.cable?.close();
-    await Promise.all([stop(this.#login), stop(this.#cluster), this.#nginx?.stop()]);
+    await Promise.all([...this.#children.map(stop), this.#nginx?.stop()]);
     this.project.remove();
   }
 
@@ -115,13 +117,13 @@ export class TemplateSite {
 
   async #spawn(words: string[], ready: RegExp): Promise<[ChildProcess, output: string]> {
     const child = spawn(process.execPath, words, { cwd: this.project.folder });
+    this.#children.push(child);
     let output = '';
     for (const stream of [child.stdout, child.stderr])
       stream.on('data', (text) => (output += text));
-    await until(words.join(' '), async () => {
-      expect(child.exitCode, output).to.equal(null);
-      return ready.test(output);
-    });
+    const isReady = async (): Promise<boolean> => child.exitCode !== null || ready.test(output);
+    await until('the start', isReady, undefined, START_MS).catch(() => {});
+    expect(ready.test(output), output).to.equal(true);
     return [child, output];
   }
 }

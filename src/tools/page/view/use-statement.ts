@@ -1,7 +1,7 @@
 /** Runs the user's read-only statement. The statement outlasts its view, so that the user can work on meanwhile. */
 
 import { useEffect, useState } from 'preact/hooks';
-import { thrownText } from '../../../base/errors.js';
+import { ERROR_CODES, thrownText } from '../../../base/errors.js';
 import type { SqlAnswer } from '../../../base/sql-query.js';
 import { HearsayError, type PageClient } from '../../../browser.js';
 import { needsMoreTime, runSql } from '../../../client/admin/sql.js';
@@ -28,7 +28,7 @@ export interface Statement {
 
 /** With more time for the statement, the request also waits longer for a slow or busy replica. */
 const isOutOfTime = (error: unknown): boolean =>
-  needsMoreTime(error) || (error instanceof HearsayError && !error.definite);
+  needsMoreTime(error) || (error instanceof HearsayError && ERROR_CODES[error.code].retriable);
 
 export function useStatement(client: PageClient | null): Statement {
   const [outcome, setOutcome] = useState<Outcome>({});
