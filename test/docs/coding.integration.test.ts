@@ -26,7 +26,7 @@ describe('the code blocks of the coding pages', () => {
 describe('a page of the coding part or the reference', () => {
   /** The pages that other tests of this folder follow. */
   const OTHERS =
-    /coding\/(backfills|files|jobs|react|vite)\.md|reference\/(sql|upgrades|built-in-services|cli|deployment|errors|formats|limits|metrics)\.md/;
+    /coding\/(backfills|files|jobs|react|vite)\.md|reference\/(sql|upgrades|built-in-services|cli|deployment|errors|formats|imports|limits|metrics)\.md/;
 
   it('has code blocks only if a test follows it', () => {
     const unfollowed = ['docs/coding', 'docs/reference']

@@ -41,7 +41,7 @@ import type { ReplicaFlags } from '../flags.js';
 import type { StateLoading } from './disk/recovery.js';
 import type { ReplicaMeter } from './meter.js';
 import type { ServiceState } from './state/service-state.js';
-import type { LossNote } from './rejoin/loss-note.js';
+import type { Metadata } from './metadata.js';
 import type { FilesReport } from '../../wire/status.js';
 import type { DriverPart } from './parts.js';
 import type { UpgradeStage } from '../../wire/messages/hello.js';
@@ -167,7 +167,7 @@ export interface ReplicaInit extends ReplicaSettings {
   /** The latest starts of this directory, this start included (rule L5). @default none */
   readonly starts?: readonly Boot[];
   /** What earlier identities have lost. @default null */
-  readonly lossNote?: LossNote | null;
+  readonly lossNote?: Metadata<'last-return'> | null;
   /** Called when this identity is over and serves on. Without this callback the identity ends at once. */
   readonly onStandIn?: ((cause: Cause, others: readonly MemberAddress[]) => void) | undefined;
   /** A replica of another cluster came, and was refused, or has answered at an address of this branch. */

@@ -103,7 +103,8 @@ function updatesOf({ record, executions }: HistoryEntry, end: Cursor): FeedUpdat
     if (execution === null) continue;
     const { keys, error, isGivenUp, answered } = execution;
     // The encoding does not tell the result null from no result.
-    const [decided] = !isForced && Array.isArray(execution.result) ? execution.result : [];
+    const decided: unknown =
+      !isForced && Array.isArray(execution.result) ? execution.result[0] : undefined;
     const result: unknown = isForced && error === undefined ? (execution.result ?? null) : decided;
     const text = `${index === last ? 0 : index + 1}${ending}`;
     const update = { body, keys, result, error, isGivenUp, answered, cursor: text };

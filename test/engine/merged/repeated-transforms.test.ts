@@ -42,7 +42,7 @@ function deskOf({ argument, column = argument, isKey, apply, update }: Desk): Se
           apply ??
           ((db: Db, { value }: { value: unknown }) => db.put('tickets', { id: 'a', value })),
         ...update,
-      } as never,
+      },
     },
   });
 }

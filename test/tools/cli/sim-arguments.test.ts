@@ -7,6 +7,7 @@ const SIM = {
   from: 1,
   seeds: 1,
   hasKey: false,
+  only: null,
   jobs: null,
   keepGoing: false,
   trace: false,

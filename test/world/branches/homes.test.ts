@@ -40,7 +40,7 @@ async function stocked(site: string, left: number, home = site): Promise<Client>
 const outcomeOf = (call: Promise<{ result: unknown }>): Promise<unknown> =>
   call.then(
     ({ result }) => result,
-    (error: unknown) => (error instanceof HearsayError ? error.code : Promise.reject(error)),
+    (error: Error) => (error instanceof HearsayError ? error.code : Promise.reject(error)),
   );
 
 const sell = (client: Client, home = 'br-1'): Promise<unknown> =>
