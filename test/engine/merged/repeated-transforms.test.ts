@@ -38,9 +38,9 @@ function deskOf({ argument, column = argument, isKey, apply, update }: Desk): Se
       open: {
         ...{ about: '', ordering: 'causal', anonymous: true },
         args: z.object({ value: argument, mode: z.enum(['a', 'b', 'c']).default('a') }),
-        apply:
-          apply ??
-          ((db: Db, { value }: { value: unknown }) => db.put('tickets', { id: 'a', value })),
+        apply: (apply ??
+          ((db: Db, { value }: { value: unknown }) =>
+            db.put('tickets', { id: 'a', value }))) as never,
         ...update,
       },
     },
