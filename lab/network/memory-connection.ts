@@ -148,6 +148,8 @@ export class MemoryConnection implements Connection {
 
   /** Answers the handshake, ahead of all frames, and gives the peer its time to say hello. */
   open(): void {
+    // A frozen host may close its listener first. The hello's timer must not replace the timer of that close.
+    if (this.#state !== 'open') return;
     const { helloMs } = this.#link.limits;
     this.#post({ kind: 'open' });
     this.#setTimer(helloMs, () => {
