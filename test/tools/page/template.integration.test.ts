@@ -17,6 +17,7 @@ interface Task {
   readonly title: string;
   readonly done: boolean;
   readonly removed: boolean;
+  readonly photo: unknown;
 }
 
 const RUNS = [
@@ -205,6 +206,53 @@ describe('the template behind TLS and the login server', () => {
         );
         await visitor.tab.reload();
         await visitor.press('Dismiss');
+        await visitor.misses('was not saved');
+      });
+
+      it("keeps a photo through a cut, a reload and another user's change, and removes it", async () => {
+        const photosIn = (all: Task[]) => all.filter(({ photo }) => photo !== null).length;
+        await goOffline();
+        await visitor.tab.evaluate(`(async () => {
+          const canvas = new OffscreenCanvas(40, 30);
+          canvas.getContext('2d').fillRect(0, 0, 20, 20);
+          const chosen = new DataTransfer();
+          chosen.items.add(new File([await canvas.convertToBlob()], 'a.png', { type: 'image/png' }));
+          const row = [...document.querySelectorAll('li')].find((each) => each.textContent.includes('Chore 13.'));
+          const input = row.querySelector('input[type=file]');
+          input.files = chosen.files;
+          input.dispatchEvent(new Event('change', { bubbles: true }));
+        })()`);
+        await until('the thumbnail', () =>
+          visitor.tab.evaluate("document.querySelector('.thumbnail img') !== null"),
+        );
+        await visitor.tab.reload();
+        await colleague.update('take', { list, id: '13' });
+        site.cable.mend();
+        await isSaved('the photo', (all) => photosIn(all) === 1);
+        await visitor.clickOnce('.thumbnail', '');
+        await visitor.press('Remove the photo');
+        await isSaved('no photo', (all) => photosIn(all) === 0);
+      });
+
+      it('retries all refusals through a cut and a reload, and lists each once', async () => {
+        const refusals = async () => (await visitor.text()).split('was not saved').length - 1;
+        await goOffline();
+        for (const id of ['11', '12']) {
+          await visitor.press('Take', `Chore ${id}.`);
+          await colleague.update('take', { list, id });
+        }
+        site.cable.mend();
+        await until('two refusals', async () => (await refusals()) === 2);
+        await goOffline();
+        await visitor.press('Retry all');
+        await visitor.sees('Offline, with 2 changes to send');
+        await visitor.tab.reload();
+        site.cable.mend();
+        await visitor.sees('Up to date');
+        for (const left of [2, 1]) {
+          await until(`${left} refusals`, async () => (await refusals()) === left);
+          await visitor.press('Dismiss');
+        }
         await visitor.misses('was not saved');
       });
 
