@@ -4,6 +4,7 @@ import { expect } from 'chai';
 import type { Page } from 'playwright-core';
 import { until } from '../../../lab/processes/until.js';
 import type { BackupClient } from '../../../src/client/api.js';
+import { listFailed, resolveFailed } from '../../../src/client/admin/failed-updates.js';
 import { executablePath } from './browser.js';
 import { PackedPage, SCREENS } from './packed-page.js';
 
@@ -31,8 +32,10 @@ export default defineService({
   queries: {
     all: { args: z.object({}), run: (db) => db.all('SELECT * FROM customers ORDER BY id') },
     visits: { args: z.object({}), run: (db) => db.get('SELECT count FROM visits')?.count ?? 0 },
+    spin: { args: z.object({}), limits: { queryMs: 60_000 }, run() { for (;;); } },
   },
   updates: {
+    stumble: { ordering: 'causal', logs: 'call', args: z.object({}), apply() { throw new Error('no luck'); } },
     saveCustomer: { ordering: 'causal', args: z.object({ id, ...customer }), apply: (db, row) => db.put('customers', row) },
     saveInvoice: { ordering: 'causal', args: z.object({ id, ...invoice, copyTo: z.email() }), apply: (db, { copyTo, ...row }) => db.put('invoices', row) },
     removeCustomer: { ordering: 'causal', args: z.object({ id }), apply: (db, key) => db.remove('customers', key) },
@@ -200,6 +203,36 @@ describe("the console's forms", () => {
         await other.control('rm-1', 'resume');
         await button('Allow 10 minutes').click();
         await sees('.tables td', '42');
+      });
+
+      it('resolves one failed update through double clicks, a pause, a reload and another user', async () => {
+        const failed = async () => (await listFailed(other)).updates.map(({ id }) => id);
+        const errors = page.locator('button', { hasText: /^Errors/ });
+        for (let left = 3; left > 0; left--) await other.update('stumble', {}).catch(String);
+        await errors.click();
+        await button('Retry').nth(2).waitFor();
+        await other.control('rm-1', 'pause');
+        await button('Retry').first().dblclick();
+        await other.control('rm-1', 'resume');
+        await sees('.errors', 'stumble has failed again');
+        await page.reload();
+        await errors.click();
+        page.on('dialog', (dialog) => void dialog.accept());
+        await button('Discard').first().dblclick();
+        await button('Discard').nth(2).waitFor({ state: 'detached' });
+        expect(await failed()).to.have.length(2);
+        const pause = (ms: number) => new Promise<void>((wake) => setTimeout(wake, ms));
+        await resolveFailed(other, 'discard', await failed(), pause);
+        await button('Discard').first().waitFor({ state: 'detached' });
+      });
+
+      it("stops another user's long query after a reload, with a double click", async () => {
+        const ended = other.query('spin', {}, { timeoutMs: 60_000 }).then(String, String);
+        await sees('.long-queries', 'spin');
+        await page.reload();
+        await page.locator('.long-queries button').dblclick();
+        expect(await ended).to.match(/stopped/i);
+        await page.locator('.long-queries').waitFor({ state: 'detached' });
       });
 
       it('returns to the table and its filter after Back and a reload', async () => {
