@@ -109,11 +109,6 @@ describe('a service of one’s own', () => {
        export default { ...tickets, settings: { noPage: { default: '', about: '' } } };`,
       /the setting noPage .* conflicts with hearsay's flag --no-page/,
     ],
-    'made by another version': [
-      `import { tickets } from '${FILE}';
-       export default { ...tickets, release: '0.7.0' };`,
-      /imports hearsay 0\.7\.0, .* install the same release/,
-    ],
     'that throws': [
       "\nthrow new Error('no luck');",
       /cannot be loaded: .*throws\.mjs:2:7: no luck$/,
@@ -133,6 +128,14 @@ describe('a service of one’s own', () => {
       expect(error).to.have.property('message').that.matches(message).and.contains(path);
     });
   }
+
+  it('is refused if another release has built it', async () => {
+    const text = `import { tickets } from '${FILE}'; export default { ...tickets, release: '0.7.0' };`;
+    const words = ['up', '--service', write('earlier.mjs', text)];
+    const error = await optionsOf(words).catch((thrown: unknown) => thrown);
+    expect(error).to.have.property('code', 'INVALID');
+    expect(String(error)).to.match(/tickets imports hearsay 0\.7\.0, .* install the same release/);
+  });
 
   it('is looked for where the command is typed, and nowhere else', async () => {
     const missing = await hearsay('up', '--service', './none.mjs');
