@@ -72,7 +72,7 @@ function firstResultOf({ state, service }: Assembly, call: UpdateBody): ForcedOu
       : kept.sent !== (call.sent ?? call.digest);
   if (isOther) return { code: 'INVALID', message: sentBefore(call) };
   if (kept !== null) return kept.result;
-  // Unless its result may have expired, the update was causal in an earlier release.
+  // Unless its result may have expired, an earlier version of the service ran it as causal.
   const isOld = call.stamp.physicalMs < state.forced.log.floorMs;
   return isOld ? { kind: 'expired' } : { kind: 'value', value: null };
 }

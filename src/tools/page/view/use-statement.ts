@@ -33,7 +33,7 @@ const isOutOfTime = (error: unknown): boolean =>
 export function useStatement(client: PageClient | null): Statement {
   const [outcome, setOutcome] = useState<Outcome>({});
   const [running, setRunning] = useState<Run | null>(null);
-  // A statement whose answer nobody can see must not keep a reader.
+  // Cancels a statement whose answer the page no longer shows, which frees its reader.
   useEffect(() => () => running?.stopper.abort(), [running]);
   useEffect(() => setOutcome({}), [client]);
   const run = async (sql: string, queryMs?: number): Promise<void> => {
