@@ -36,6 +36,7 @@ export class FeedAudit {
     this.#consumer = new FeedConsumer({
       isRecordedKv: name === 'kv' && recording.covers('set'),
       hasMetRelease,
+      hasBranches: () => [...world.machines.values()].some(({ isBranch }) => isBranch),
       random,
       pause,
       start,
@@ -58,6 +59,7 @@ export class FeedAudit {
       return consumer.problems([], () => true);
     }
     this.#world.features.add('change feed');
+    if (consumer.secondBodies > 0) this.#world.features.add('second bodies in the feed');
     // The consumer's replica may be ahead of the replica that is inspected.
     await this.#world.pause(LIFE_MS);
     const executed = this.#executed();

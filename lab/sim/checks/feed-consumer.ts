@@ -17,6 +17,8 @@ export interface FeedConsumerInit {
   readonly isRecordedKv?: boolean;
   /** Whether two builds may have recorded one call (rule N3). The feed must then mark the second body. @default never */
   readonly hasMetRelease?: () => boolean;
+  /** A branch without its link records a put in another form (rule N24), which can make a second body too. @default never */
+  readonly hasBranches?: () => boolean;
   readonly random: Random;
   readonly pause: (ms: number) => Promise<void>;
   /** Starts a process that prefers some front end. May reject with HearsayError. */
@@ -32,6 +34,8 @@ export class FeedConsumer {
   /** The final error that has ended the consumer. */
   error: HearsayError | null = null;
   crashes = 0;
+  secondBodies = 0;
+  readonly #firstLines = new Map<string, Change>();
   readonly #withWrongKeys: string[] = [];
   readonly #init: FeedConsumerInit;
 
@@ -72,8 +76,10 @@ export class FeedConsumer {
     );
   }
 
-  #isSecondBody({ id, isSecondBody }: Change): boolean {
-    return isSecondBody === true && this.#init.hasMetRelease?.() === true && this.ids.includes(id);
+  #isSecondBody({ id, operation }: Change): boolean {
+    const { hasMetRelease, hasBranches } = this.#init;
+    const hasCause = hasMetRelease?.() === true || hasBranches?.() === true;
+    return operation === '!rewrite' && hasCause && this.ids.includes(id);
   }
 
   async #live(follow: boolean, count: number, death: Promise<void>): Promise<void> {
@@ -82,8 +88,14 @@ export class FeedConsumer {
       let left = count;
       for await (const change of client.changes({ after: this.cursor, follow })) {
         if (!isAlive) return;
-        if (!this.#isSecondBody(change)) this.ids.push(change.id);
-        if (!hasOwnKeys(change, this.#init)) this.#withWrongKeys.push(change.id);
+        if (this.#isSecondBody(change)) this.secondBodies++;
+        else {
+          this.ids.push(change.id);
+          this.#firstLines.set(change.id, change);
+        }
+        const { operation, args } = this.#firstLines.get(change.id) ?? change;
+        if (!hasOwnKeys({ ...change, operation, args }, this.#init))
+          this.#withWrongKeys.push(change.id);
         this.cursor = change.cursor;
         if (--left === 0) return;
       }

@@ -13,5 +13,5 @@ export const secondBodyText = ({ id, operation, isRecorded }: SecondBody): strin
   (isRecorded ? 'which leaves a second row if its keys differ' : 'and may have taken effect twice');
 
 export const SECOND_BODY_REMEDY =
-  'a retry has met another build or time zone, or a client has reused an id: check the rows of that update. ' +
+  'a retry has met another build, another time zone or a site that was cut off, or a client has reused an id: check the rows of that update. ' +
   'Counters count such a call once';

@@ -124,7 +124,9 @@ function changeOf({ body, result, error, keys, isSecondBody, cursor: text }: Fee
   const { operation, user } = body;
   const [id, args, timeMs] = [numberOf(body), withoutMark(body.args), body.stamp.physicalMs];
   if (error !== undefined) return { id, operation, args, user, timeMs, error, keys, cursor: text };
-  if (isSecondBody) return { id, operation, args, user, timeMs, isSecondBody, keys, cursor: text };
+  // A consumer that acts on the operation must not act twice.
+  if (isSecondBody)
+    return { id, operation: '!rewrite', args: {}, user, timeMs, isSecondBody, keys, cursor: text };
   if (result !== undefined)
     return { id, operation, args, user, timeMs, result, keys, cursor: text };
   return { id, operation, args, user, timeMs, keys, cursor: text };

@@ -23,7 +23,7 @@ export interface Change {
   readonly result?: unknown;
   /** Why a forced update was refused, or why `apply` failed. */
   readonly error?: string;
-  /** Another change has this id: a retry has met another build of the service. */
+  /** An earlier change has this id, and a retry has written these keys again. The operation is then `!rewrite`. */
   readonly isSecondBody?: true;
   readonly keys: readonly WrittenKey[];
   /** Pass it as `after` to continue after this change. */

@@ -4,7 +4,12 @@ import { expect } from 'chai';
 import type { Origin, SessionId } from '../../../src/base/ids.js';
 import { type Random, SeededRandom } from '../../../src/base/random.js';
 import { cursorText, readCursor } from '../../../src/wire/history/cursor.js';
-import { decodeAs, type HistoryEntry, rangeOf } from '../../../src/wire/history/entry.js';
+import {
+  decodeAs,
+  type HistoryEntry,
+  rangeOf,
+  SECOND_BODY,
+} from '../../../src/wire/history/entry.js';
 import { changesIn, decodeBatch, encodeBatch } from '../../../src/wire/history/batch.js';
 import { Positions } from '../../../src/wire/history/position.js';
 import { type ReadableSegment, selectEntries } from '../../../src/server/replica/history/reader.js';
@@ -25,17 +30,17 @@ const SESSION = 'session-aaaaaaaaaaaa' as SessionId;
 const UPDATES = 40;
 const START = { clusterId: 'c', lastDropped: '', dropped: 0, counts: VectorTimestamp.zero };
 
-function updateOf(n: number): UpdateBody {
+function updateOf(n: number, args = {}): UpdateBody {
   const stamp = { physicalMs: n, logical: 0 };
-  const digest = bodyDigest('set', {}, '', stamp, SESSION);
-  return { session: SESSION, n, stamp, operation: 'set', args: {}, user: '', digest };
+  const digest = bodyDigest('set', args, '', stamp, SESSION);
+  return { session: SESSION, n, stamp, operation: 'set', args, user: '', digest };
 }
 
 /** Each group has one to three records, and some groups also carry a retry of an earlier update. */
-function drawLogs(random: Random): LogRecord[][] {
+function drawLogs(random: Random, retryOf = updateOf): LogRecord[][] {
   const logs = ORIGINS.map((): LogRecord[] => []);
   for (let n = 1; n <= UPDATES; ) {
-    const retried = n > 1 && random.chance(1, 3) ? [updateOf(1 + random.below(n - 1))] : [];
+    const retried = n > 1 && random.chance(1, 3) ? [retryOf(1 + random.below(n - 1))] : [];
     const size = Math.min(1 + random.below(4), UPDATES + 1 - n);
     const fresh = Array.from({ length: size }, (_, index) => updateOf(n + index));
     n += size;
@@ -58,17 +63,20 @@ function drawLogs(random: Random): LogRecord[][] {
 /** Executes the logs in long runs of one origin, as after a partition. */
 function drawHistory(random: Random, logs: readonly LogRecord[][]): ReadableSegment[] {
   const left = logs.map((log) => [...log]);
-  const [bodies, executed] = [new Set<string>(), new Set<number>()];
+  const [bodies, executed, calls] = [new Set<string>(), new Set<string>(), new Set<number>()];
   const entryOf = ({ body, ...place }: LogRecord): HistoryEntry => {
     const updates = updatesIn(body);
     const range = rangeOf(updates.map(({ n }) => ({ earliestMs: n, latestMs: n })));
     if (bodies.has(keyOf(body)))
       return { record: { ...place, id: body }, executions: [], ...range };
     bodies.add(keyOf(body));
-    const executions = updates.map(({ n }) =>
-      executed.has(n) ? null : { keys: [], error: `${n}` },
-    );
-    for (const { n } of updates) executed.add(n);
+    const executions = updates.map((update) => {
+      if (executed.has(keyOf(update))) return null;
+      const keys = [{ table: `${update.n}`, key: null }];
+      return calls.has(update.n) ? { keys, result: SECOND_BODY } : { keys };
+    });
+    for (const update of updates) executed.add(keyOf(update));
+    for (const { n } of updates) calls.add(n);
     return { record: { ...place, body }, executions, ...range };
   };
   const order: HistoryEntry[] = [];
@@ -112,26 +120,46 @@ async function pageAfter(segments: readonly ReadableSegment[], after: string) {
   );
 }
 
+/** Returns the lines of a consumer that changes its replica at any line. */
+async function readAll(random: Random, logs: readonly LogRecord[][]) {
+  const histories = ORIGINS.map(() => drawHistory(random, logs));
+  const lines = [];
+  for (let cursor = cursorText(START); ; ) {
+    const batch = await pageAfter(random.pick(histories), cursor);
+    if (batch.records.length === 0) return lines;
+    const taken = changesIn(batch).slice(0, 1 + random.below(6));
+    for (const { timeMs, keys } of taken) expect(keys[0]?.table).to.equal(`${timeMs}`);
+    lines.push(...taken);
+    cursor = taken.at(-1)?.cursor ?? batch.cursor;
+  }
+}
+
+const ALL = Array.from({ length: UPDATES }, (_, index) => index + 1);
+
 describe('a consumer', () => {
   it('gets each update once, although it changes its replica at any line', async () => {
     for (let seed = 1; seed <= 300; seed++) {
       const random = new SeededRandom(seed);
-      const logs = drawLogs(random);
-      const histories = ORIGINS.map(() => drawHistory(random, logs));
-      const got: number[] = [];
-      for (let cursor = cursorText(START); ; ) {
-        const batch = await pageAfter(random.pick(histories), cursor);
-        if (batch.records.length === 0) break;
-        const taken = changesIn(batch).slice(0, 1 + random.below(6));
-        for (const { timeMs, error } of taken) expect(error).to.equal(`${timeMs}`);
-        got.push(...taken.map(({ timeMs }) => timeMs));
-        cursor = taken.at(-1)?.cursor ?? batch.cursor;
-      }
-      const all = Array.from({ length: UPDATES }, (_, index) => index + 1);
+      const got = (await readAll(random, drawLogs(random))).map(({ timeMs }) => timeMs);
       expect(
         got.sort((one, other) => one - other),
         `seed ${seed}`,
-      ).to.deep.equal(all);
+      ).to.deep.equal(ALL);
+    }
+  });
+
+  it('gets a second body as `!rewrite`, whichever body its replicas have executed first', async () => {
+    for (let seed = 1; seed <= 300; seed++) {
+      const random = new SeededRandom(seed);
+      const logs = drawLogs(random, (n) => updateOf(n, { isRetry: true }));
+      const lines = await readAll(random, logs);
+      const bodies = logs.flat().flatMap(({ body }) => updatesIn(body).map(keyOf));
+      expect(lines, `seed ${seed}`).to.have.length(new Set(bodies).size);
+      const seen = new Set();
+      for (const { id, operation } of lines) {
+        expect(operation, `seed ${seed}`).to.equal(seen.has(id) ? '!rewrite' : 'set');
+        seen.add(id);
+      }
     }
   });
 

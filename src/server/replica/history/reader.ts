@@ -3,7 +3,16 @@
  * record in this history, unless the cursor includes another of its records. The reader holds one batch at a time.
  */
 
-import { idOf, isAlias, keyOf, type LogRecord, updatesIn } from '../../../log/record.js';
+import { isReservedOrigin } from '../../../base/ids.js';
+import {
+  idOf,
+  isAlias,
+  keyOf,
+  type LogRecord,
+  numberOf,
+  type UpdateBody,
+  updatesIn,
+} from '../../../log/record.js';
 import { type BegunRecord, damagedCursor } from '../../../wire/history/cursor.js';
 import {
   type Execution,
@@ -11,6 +20,7 @@ import {
   type HistoryEntry,
   overlaps,
   rangeOf,
+  SECOND_BODY,
   type StampRange,
 } from '../../../wire/history/entry.js';
 import type { Position, Positions } from '../../../wire/history/position.js';
@@ -48,19 +58,42 @@ export async function selectEntries(
   const segments = history.segments.slice(first);
   const rest = { ...history, segments };
   // Only the consumer's record can come next, because a cursor can name only one begun record.
-  if (begun !== undefined)
-    return { start, entries: [await restOf(begun, rest)], isCaughtUp: false };
+  if (begun !== undefined) {
+    const entry = await restOf(begun, rest);
+    const { calls, firstCalls } = await deliveredAmong([entry], start, rest);
+    // This record overtakes the unread entries, which may have the first body.
+    const isSecond: IsSecond = (call, isMarked) =>
+      calls.has(call) || (isMarked && !firstCalls.has(call));
+    return { start, entries: [withMarks(entry, isSecond)], isCaughtUp: false };
+  }
   const unread = ((await segments[0]?.load()) ?? []).filter(
     ({ record }) => !positions.includes(start, record.origin, record.seq),
   );
   const unshared = unread.findIndex(({ record }) => !history.isShared(record));
   const entries = unshared < 0 ? unread : unread.slice(0, unshared);
-  const delivered = await deliveredAmong(entries, start, rest);
+  const isCaughtUp = unshared >= 0 || segments.length === 1;
+  const last = segments.findIndex(({ head }) => positions.covers(head.after, start));
+  if (entries.length === 0 || (last === 0 && (await hasReadPrefix(rest, start))))
+    return { start, entries, isCaughtUp };
+  const read = { ...history, segments: segments.slice(0, last + 1) };
+  const { bodies, calls } = await deliveredAmong(entries, start, read);
+  const isSecond: IsSecond = (call, isMarked) => isMarked || calls.has(call);
   return {
     start,
-    entries: entries.map((entry) => without(delivered, entry)),
-    isCaughtUp: unshared >= 0 || segments.length === 1,
+    entries: entries.map((entry) => withMarks(without(bodies, entry), isSecond)),
+    isCaughtUp,
   };
+}
+
+/** A consumer that stays with this replica has read a prefix, and a second record never precedes the first. */
+async function hasReadPrefix(
+  { segments, positions }: ReadableHistory,
+  start: Position,
+): Promise<boolean> {
+  const isRead = ({ record }: HistoryEntry): boolean =>
+    positions.includes(start, record.origin, record.seq);
+  const all = (await segments[0]?.load()) ?? [];
+  return all.findLastIndex(isRead) < all.findIndex((entry) => !isRead(entry));
 }
 
 /** Adds to a position the second records that the history no longer has. */
@@ -82,36 +115,61 @@ async function* entriesIn(
   }
 }
 
-/** Returns the keys of those updates in `batch` that have another record in `start`. */
+interface Delivered {
+  /** The updates that have a record in the position, by `keyOf`. */
+  readonly bodies: Set<string>;
+  /** The same by `numberOf`, because a call may have a second body (rule A6). */
+  readonly calls: Set<string>;
+  /** The calls whose first body these segments have executed. */
+  readonly firstCalls: Set<string>;
+}
+
+/** Finds the other records of the calls in `batch`. */
 async function deliveredAmong(
   batch: readonly HistoryEntry[],
   start: Position,
   { segments, positions }: ReadableHistory,
-): Promise<ReadonlySet<string>> {
-  const delivered = new Set<string>();
-  const isRead = ({ record }: HistoryEntry): boolean =>
-    positions.includes(start, record.origin, record.seq);
-  const [first] = batch;
-  if (first === undefined) return delivered;
-  const last = segments.findIndex(({ head }) => positions.covers(head.after, start));
-  if (last === 0) {
-    // A consumer that stays with this replica has read a prefix, and a second record never precedes the first.
-    const all = (await segments[0]?.load()) ?? [];
-    if (all.findLastIndex(isRead) < all.findIndex((entry) => !isRead(entry))) return delivered;
-  }
-  const keysIn = ({ record }: HistoryEntry): string[] =>
-    isAlias(record) ? [] : updatesIn(record.body).map(keyOf);
-  const candidates = new Set(batch.flatMap(keysIn));
-  const candidatesByBody = new Map<string, readonly string[]>();
-  for await (const entries of entriesIn(segments.slice(0, last + 1), rangeOf(batch))) {
+): Promise<Delivered> {
+  const delivered: Delivered = { bodies: new Set(), calls: new Set(), firstCalls: new Set() };
+  const updatesOf = ({ record }: HistoryEntry): readonly UpdateBody[] =>
+    isAlias(record) ? [] : updatesIn(record.body);
+  const candidates = new Set(batch.flatMap(updatesOf).map(numberOf));
+  const candidatesByBody = new Map<string, readonly UpdateBody[]>();
+  for await (const entries of entriesIn(segments, rangeOf(batch))) {
     for (const entry of entries) {
-      const body = keyOf(idOf(entry.record));
-      const carried = keysIn(entry).filter((key) => candidates.has(key));
+      const { record, executions } = entry;
+      const body = keyOf(idOf(record));
+      const carried = updatesOf(entry).filter((update) => candidates.has(numberOf(update)));
       if (carried.length > 0) candidatesByBody.set(body, carried);
-      if (isRead(entry)) for (const key of candidatesByBody.get(body) ?? []) delivered.add(key);
+      for (const [index, update] of updatesOf(entry).entries()) {
+        const execution = executions[index] ?? null;
+        if (execution !== null && execution.result !== SECOND_BODY)
+          delivered.firstCalls.add(numberOf(update));
+      }
+      if (!positions.includes(start, record.origin, record.seq)) continue;
+      for (const update of candidatesByBody.get(body) ?? []) {
+        delivered.bodies.add(keyOf(update));
+        delivered.calls.add(numberOf(update));
+      }
     }
   }
   return delivered;
+}
+
+type IsSecond = (call: string, isMarked: boolean) => boolean;
+
+/** Corrects the marks of second bodies. The consumer may get two bodies in another order than this replica has executed them. */
+function withMarks(entry: HistoryEntry, isSecond: IsSecond): HistoryEntry {
+  const { record } = entry;
+  if (isAlias(record) || isReservedOrigin(record.origin)) return entry;
+  const executions = updatesIn(record.body).map((update, index) => {
+    const execution = entry.executions[index] ?? null;
+    if (execution === null) return null;
+    const isMarked = execution.result === SECOND_BODY;
+    if (isSecond(numberOf(update), isMarked) === isMarked) return execution;
+    return { ...execution, result: isMarked ? undefined : SECOND_BODY };
+  });
+  return { ...entry, executions };
 }
 
 function without(delivered: ReadonlySet<string>, entry: HistoryEntry): HistoryEntry {
