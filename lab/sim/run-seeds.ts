@@ -14,11 +14,10 @@ import { describePlan, drawPlan, type Plan, runsTransactions } from './plan.js';
 import { playSeed } from './play.js';
 import { resultOf, type SeedResult, Summary } from './summary.js';
 
-/** A seed of each kind has homes. */
 const KINDS = {
   homes: (plan: Plan) => plan.hasHomes,
   branches: (plan: Plan) => plan.branches > 0,
-  imports: (plan: Plan) => plan.hasHomes && plan.hasStock && runsTransactions(plan),
+  imports: (plan: Plan) => plan.hasStock && runsTransactions(plan),
 };
 
 function seedsOf({ from, only }: SimCommand): () => number {

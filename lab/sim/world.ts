@@ -4,7 +4,8 @@
  * uses a world lets time pass by `run` and `until`, and closes it: databases hold memory.
  */
 
-import type { MemberId, Name, SessionId } from '../../src/base/ids.js';
+import { assert } from '../../src/base/assert.js';
+import { isSessionId, type MemberId, type Name } from '../../src/base/ids.js';
 import { SeededRandom } from '../../src/base/random.js';
 import { CLUSTER_VERSIONS } from '../../src/compat/release.js';
 import type { WrapTransport } from '../../src/server/process/both-servers.js';
@@ -404,7 +405,9 @@ export class World {
     wrap: WrapTransport = (transport) => transport,
   ): ClientHost {
     return new ClientHost(this.#surroundings, label as Name, (components) => {
-      const session = `${label}-${components.random.nonce(12)}` as SessionId;
+      const session = `${label}-${components.random.nonce(12)}`;
+      // Front ends would reject each request, which looks like a fault of the network.
+      assert(isSessionId(session), `the label ${label} is too long for a session`);
       const transport = wrap(components.transport);
       return new SessionClient(
         { ...components, transport },

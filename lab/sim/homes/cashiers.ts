@@ -138,7 +138,7 @@ export class Cashiers {
     if (known !== undefined) return known;
     const world = this.#world;
     const options = { user: '1', pipeline: true, timeoutMs: this.#isAtRest ? 20_000 : 3000 };
-    const label = `cashier-${site}-${this.#isAtRest ? 'late' : 'early'}`;
+    const label = `till-${site}-${this.#isAtRest ? 'late' : 'early'}`;
     const { client } =
       site === OFFICE
         ? world.newClient(world.officeFrontends, options, label)
