@@ -1,5 +1,5 @@
 /**
- * Checks what clients saw against what is promised to them (docs/internals/testing.md says what each check can
+ * Checks what clients saw against what is promised to them (lab/README.md says what each check can
  * find). A pure function: no time, no chance, the same history gives the same result.
  */
 

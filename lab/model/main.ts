@@ -9,7 +9,7 @@ function renewTraces(): string | null {
   if (!hasQuint()) return `Quint is missing; run \`${INSTALL_QUINT}\``;
   const { isViolated, traces } = sample(MODEL_FILE, SAMPLING);
   if (isViolated)
-    return 'the model breaks an invariant; docs/internals/model.md shows how to see the run';
+    return 'the model breaks an invariant; lab/model/README.md shows how to see the run';
   storeTraces(traces);
   console.log(`stored ${traces.length} traces with ${traces.flat().length} events at replicas`);
   return null;

@@ -20,8 +20,6 @@ export const LIMITS = {
   resultLength: 256 * 1024,
   /** Any text outside arguments, such as a user's name. Beyond: INVALID. */
   stringLength: 1024,
-  /** The `issues` of one INVALID error. Beyond: omitted. */
-  argumentIssues: 64,
   /** The timeout of any request but a query. Beyond: INVALID. */
   timeoutMs: 60_000,
   /** A query's timeout, and its `queryMs`. Beyond: INVALID. */
@@ -50,10 +48,6 @@ export const LIMITS = {
   /** An answer of `hearsay sql`. Beyond: `truncated`. */
   sqlRows: 10_000,
   sqlBytes: 512 * 1024,
-  /** The rows in one update of `hearsay import`, unless they form a cycle. Beyond: another update. */
-  importRows: 500,
-  /** The faults that an import names. Beyond: it counts them. */
-  importFaults: 20,
   /** One row of an imported text file. Beyond: the import is refused. */
   importRowBytes: 16 * 1024 * 1024,
   /** The imported tables whose progress the cluster remembers. Beyond: a repeat of the oldest adds its removed rows again. */
@@ -137,8 +131,6 @@ export const LIMITS = {
   branchHistoryMs: 8 * 24 * 3_600_000,
   /** Least wait of a refilled cluster for branches that opened after its backup (rule L6). Beyond: their old updates are unsettled or lost. */
   refillMs: 35 * 24 * 3_600_000,
-  /** Wait of a started branch for the office's verdict on its disk (rule Q8). Beyond: it decides the updates of its home. */
-  verdictMs: 3000,
   /** Forced results kept for retries. Beyond: a retry of the oldest large result is EXPIRED. */
   resultsBytes: 64 * 1024 * 1024,
 
@@ -147,8 +139,6 @@ export const LIMITS = {
   /** Pending and failed updates, and their arguments as JSON. Beyond: TOO_LARGE. */
   outboxUpdates: 10_000,
   outboxBytes: 16 * 1024 * 1024,
-  /** Sent updates of unknown outcome (rule A28). Beyond: later ones wait. */
-  soughtUpdates: 256,
   /**
    * Done updates, kept for a day. A restore may fail them all, so they fill half an outbox. Beyond: the oldest is
    * dropped, once no queued edit needs a provisional key.
@@ -181,12 +171,8 @@ export const LIMITS = {
    * are dropped, but none that a tab has subscribed to in the last ten minutes.
    */
   storedRowBytes: 256 * 1024 * 1024,
-  /** Spans of the times that a store's calls had, which a corrected clock skips. Beyond: close spans are joined. */
-  callTimeSpans: 128,
   /** Sent and downloaded files on a device, apart from kept and open files. Beyond: the least recently used are deleted. */
   cachedFileBytes: 256 * 1024 * 1024,
-  /** Scopes that one tab watches. Beyond: it asks for further scopes once a minute. */
-  watchedScopes: 2048,
 
   // Load
 
@@ -214,8 +200,6 @@ export const LIMITS = {
   frontendWatches: 100_000,
   /** Time for which front ends believe the result of a lookup (rule A50). Beyond: the lookup runs again, and must find the same. */
   foundMs: 24 * 3_600_000,
-  /** Results of lookups that a front end remembers, for updates without a proof. Beyond: the lookup runs again. */
-  foundResults: 10_000,
   /** Open lookups of a connection, and of a front end. Each takes seconds. Beyond: OVERLOADED, definite. */
   connectionLookups: 8,
   lookups: 64,
@@ -229,6 +213,22 @@ export const LIMITS = {
   httpDrainMs: 3000,
 
   // Internal: batches, caches and reports
+  /** The `issues` of one INVALID error. Beyond: omitted. */
+  argumentIssues: 64,
+  /** The rows in one update of `hearsay import`, unless they form a cycle. Beyond: another update. */
+  importRows: 500,
+  /** The faults that an import names. Beyond: it counts them. */
+  importFaults: 20,
+  /** Wait of a started branch for the office's verdict on its disk (rule Q8). Beyond: it decides the updates of its home. */
+  verdictMs: 3000,
+  /** Sent updates of unknown outcome (rule A28). Beyond: later ones wait. */
+  soughtUpdates: 256,
+  /** Spans of the times that a store's calls had, which a corrected clock skips. Beyond: close spans are joined. */
+  callTimeSpans: 128,
+  /** Scopes that one tab watches. Beyond: it asks for further scopes once a minute. */
+  watchedScopes: 2048,
+  /** Results of lookups that a front end remembers, for updates without a proof. Beyond: the lookup runs again. */
+  foundResults: 10_000,
 
   /**
    * A look inside a replica: the rows of each list, the origins, and the characters of a call. Beyond: counted or

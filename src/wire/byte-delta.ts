@@ -1,5 +1,5 @@
 /**
- * Describes bytes by their difference from similar bytes, the base (docs/internals/protocol.md, "Deltas").
+ * Describes bytes by their difference from similar bytes, the base (src/wire/DESIGN.md, "Deltas").
  * zlib with a dictionary could do this too, but it sets up 256 KiB of state for each call.
  */
 

@@ -41,7 +41,7 @@ export const EXCHANGE: Readonly<Record<string, readonly Message[]>> = {
   ],
 };
 
-/** The body whose digest docs/internals/protocol.md works out. */
+/** The body whose digest src/wire/DESIGN.md works out. */
 export const DIGESTED = {
   operation: 'set',
   args: { value: 4.5, key: 'k' },

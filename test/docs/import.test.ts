@@ -1,30 +1,21 @@
 import { expect } from 'chai';
 import { lossIn, numbersIn } from '../../src/imports/cells/numbers.js';
-import { tableRows } from './pages.js';
-
-const codesIn = (cell = ''): string[] =>
-  Array.from(cell.matchAll(/`([^`]+)`/g), ([, code = '']) => code);
+import { read } from './pages.js';
 
 describe('docs/reference/imports.md', () => {
-  const rows = tableRows('docs/reference/imports.md');
+  const page = read('docs/reference/imports.md');
 
-  it('shows what numbers are read as', () => {
-    const numbers = rows.filter(([, is = '']) => /^`[0-9.]+`$/.test(is));
-    expect(numbers).to.have.length.above(3);
-    for (const [written, is] of numbers) {
-      for (const text of codesIn(written)) {
-        expect(numbersIn(text), text).to.deep.equal(codesIn(is).map(Number));
-      }
+  it('shows numbers that have one meaning', () => {
+    const meanings = { '4,5': 4.5, '1.234,50': 1234.5, '1 234': 1234, '1e+06': 1_000_000 };
+    for (const [text, number] of Object.entries(meanings)) {
+      expect(page).to.include(`\`${text}\``);
+      expect(numbersIn(text), text).to.deep.equal([number]);
     }
   });
 
   it('shows values that are refused', () => {
-    const refused = rows
-      .filter(([, , remedy = '']) => /^(?:Save|Copy|The same\.)/.test(remedy))
-      .flatMap(([value]) => codesIn(value));
-    const lost = refused.filter((text) => lossIn(text) !== '');
-    const doubtful = refused.filter((text) => numbersIn(text).length > 1);
-    expect(doubtful).to.deep.equal(['1,000', '862.000']);
-    expect(lost).to.have.length(6);
+    for (const text of ['1.23457E+17', '14-Nov', '1,234']) expect(page).to.include(`\`${text}\``);
+    expect(['1.23457E+17', '14-Nov'].map((text) => lossIn(text))).not.to.include('');
+    expect(numbersIn('1,234')).to.have.length(2);
   });
 });

@@ -23,7 +23,7 @@ export function allPages(): string[] {
   const atRoot = readdirSync(ROOT).filter((name) => name.endsWith('.md'));
   return [
     ...atRoot,
-    ...['docs', 'src', 'db', 'examples', 'bench'].flatMap((each) => filesIn(each, '.md')),
+    ...['docs', 'src', 'db', 'examples', 'bench', 'lab'].flatMap((each) => filesIn(each, '.md')),
   ];
 }
 

@@ -41,8 +41,14 @@ const CLIENT_COMMANDS = commands
   .map(([name]) => name)
   .join(', ');
 
-const commandsText = (names: readonly string[]): string =>
-  names.join(', ') === CLIENT_COMMANDS ? 'client commands' : names.join(', ');
+const SERVERS = 'serve, replica, frontend';
+
+/** `upgrade` takes the flags of `serve`, which the page says once. */
+function commandsText(names: readonly string[]): string {
+  if (names.join(', ') === CLIENT_COMMANDS) return 'client commands';
+  const listed = names.filter((name) => name !== 'upgrade' || !names.includes('serve'));
+  return listed.join(', ').replace(SERVERS, 'servers');
+}
 
 /** Commands share a row if they describe a flag in the same words. */
 function flagRows(): Cells[] {
@@ -167,7 +173,7 @@ export function currentPages(): [page: string, text: string][] {
       '## Commands',
       table(['Command', 'What it does'], commandRows()),
       '## Flags',
-      `The client commands are ${CLIENT_COMMANDS}.`,
+      `The client commands are ${CLIENT_COMMANDS}. The servers are ${SERVERS}. \`upgrade\` also takes the flags of \`serve\`.`,
       table(['Flag', 'Meaning', 'Commands'], flagRows()),
     ],
     'docs/reference/limits.md': limitSections(),

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { filesIn, read, tableRows } from './pages.js';
 
-const PAGE = 'docs/internals/testing.md';
+const PAGE = 'lab/README.md';
 
 /** The scenarios that a test names: "scenario 13: …" in a title, "SCENARIOS 3 and 4" in its first lines. */
 function scenariosOf(file: string): number[] {

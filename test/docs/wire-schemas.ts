@@ -1,4 +1,4 @@
-/** The messages of docs/internals/protocol.md as zod schemas: an independent oracle for the readers of src/wire. */
+/** The documented messages as zod schemas: an independent oracle for the readers of src/wire. */
 
 import { z } from 'zod';
 import { ERROR_CODES } from '../../src/base/errors.js';
@@ -8,6 +8,9 @@ import { LIMITS } from '../../src/base/limits.js';
 import type { MessageKind } from '../../src/wire/messages.js';
 import { OLDEST_PROTOCOL } from '../../src/wire/versions.js';
 import { blocks } from './pages.js';
+
+export const PAGE = 'docs/internals/protocol.md';
+export const SERVER_PAGE = 'src/wire/DESIGN.md';
 
 export interface DocumentedMessage {
   readonly number: number;
@@ -21,7 +24,8 @@ const sinceOf = (line: string): number =>
   Number(/since (\d+)\b(?<!1970)/.exec(line)?.[1] ?? OLDEST_PROTOCOL);
 
 /** Each message has a line `10 kind   sender → receiver`, then a line `   name   type   note` for each field. */
-export const DOCUMENTED: readonly DocumentedMessage[] = blocks('docs/internals/protocol.md', 'wire')
+export const DOCUMENTED: readonly DocumentedMessage[] = [PAGE, SERVER_PAGE]
+  .flatMap((page) => blocks(page, 'wire'))
   .join('\n')
   .split(/\n(?=\d)/)
   .map((block) => {
@@ -38,7 +42,8 @@ export const DOCUMENTED: readonly DocumentedMessage[] = blocks('docs/internals/p
       since: sinceOf(head),
       fields,
     };
-  });
+  })
+  .sort((one, other) => one.number - other.number);
 
 const tuple = (...items: z.ZodType[]): z.ZodType => z.tuple(items as [z.ZodType]);
 const many = (item: z.ZodType): z.ZodType => z.array(item).max(LIMITS.timestampEntries);

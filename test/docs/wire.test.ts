@@ -10,10 +10,8 @@ import { pack } from '../../src/wire/msgpack.js';
 import { unpackStrictly } from '../../src/wire/unpack.js';
 import { DIGESTED, EXCHANGE } from './exchange.js';
 import { blocks, read } from './pages.js';
-import { DOCUMENTED } from './wire-schemas.js';
+import { DOCUMENTED, PAGE, SERVER_PAGE } from './wire-schemas.js';
 import { samplesOf } from './wire-types.js';
-
-const PAGE = 'docs/internals/protocol.md';
 
 /** The first valid sample of each type. */
 const usualValues = (types: readonly string[]): unknown[] =>
@@ -125,8 +123,8 @@ describe('docs/internals/protocol.md', () => {
   it('works a digest out that the code computes as well', () => {
     const { operation, args, user, stamp, session } = DIGESTED;
     const digest = bodyDigest(operation, args, user, stamp, session);
-    expect(read(PAGE)).to.include(`and the digest is \`${digest}\``);
-    const bytes = bytesOf(blocks(PAGE, 'hex').at(-1) ?? '');
+    expect(read(SERVER_PAGE)).to.include(`and the digest is \`${digest}\``);
+    const bytes = bytesOf(blocks(SERVER_PAGE, 'hex').at(-1) ?? '');
     expect(unpackStrictly(bytes, bytes.length)).to.deep.equal([
       operation,
       args,

@@ -1,4 +1,4 @@
-/** Bugs in lazy replication that the replay of the model's traces must detect (docs/internals/model.md). */
+/** Bugs in lazy replication that the replay of the model's traces must detect (lab/model/README.md). */
 
 import type * as store from '../../src/replica/gossip/store.js';
 import type * as table from '../../src/replica/gossip/timestamp-table.js';

@@ -1,5 +1,5 @@
 /**
- * The text of a forced update's recorded effect (docs/internals/protocol.md). It is the JSON of
+ * The text of a forced update's recorded effect (src/wire/DESIGN.md). It is the JSON of
  * `[result, statements, writes]`. Later releases replay old logs, so its meaning must never change.
  */
 

@@ -1,5 +1,5 @@
 /**
- * The text of recorded writes, which is part of an update's digest (docs/internals/protocol.md). It is the JSON of
+ * The text of recorded writes, which is part of an update's digest (src/wire/DESIGN.md). It is the JSON of
  * `[version, [method, table, key, values], …]`, and may have a second line with values. A number among the writes is the
  * write time of all further writes. Later releases replay old logs, so the text's meaning must never change.
  */

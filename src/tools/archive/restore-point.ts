@@ -47,7 +47,7 @@ export const POINT_FLAGS = {
   drop: REPLICA_FLAGS.drop,
   ranIn: flag(
     '--ran-in',
-    'for an archive of edition 1: where the cluster kept its state',
+    'if an old archive asks for it: where the cluster kept its state',
     oneOf(['memory', 'disk']),
   ),
 };

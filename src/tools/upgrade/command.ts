@@ -40,10 +40,7 @@ const OPTIONS = {
     listOf(processName, (each) => [each]),
   ).default([]),
   alone: toggle('--alone', 'convert a member that the others have left out; it then rejoins'),
-  keepsIdentity: toggle(
-    '--keep-identity',
-    'in edition 2, do not let a branch, or a member with --alone, rejoin',
-  ),
+  keepsIdentity: toggle('--keep-identity', 'do not let a branch, or a member with --alone, rejoin'),
 };
 
 /** Null if nothing was to convert. */
@@ -52,7 +49,7 @@ type Flags = Values<typeof OPTIONS>;
 type ReplicaFlags = Flags & { readonly name: string; readonly data: string };
 
 export const upgradeCommand = command({
-  about: 'converts the data of a service with edition 1 or 2',
+  about: 'converts old data, if a start asks for it',
   notes: [
     'Stop all processes. Then run this command at all members at once, with the unchanged service and their flags of "hearsay serve". ' +
       'For the folder of "hearsay up", give only --service and --data.',

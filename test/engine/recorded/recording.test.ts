@@ -231,4 +231,19 @@ describe('recorded writes', () => {
       .to.throw('write fewer rows')
       .with.property('code', 'TOO_LARGE');
   });
+
+  it('are refused with the cause if they fit only while they reset unknown columns', () => {
+    const { recording } = build((db) => {
+      for (let row = 0; row < 9000; row++) db.put('totals', { id: `row-${row}`, note: 'imported' });
+    });
+    const call = {
+      session: 's'.repeat(20),
+      n: 1,
+      stamp: { physicalMs: 1, logical: 0 },
+      operation: 'sell',
+      user: '',
+    };
+    const { writes } = recordCall(recording, call, {}, ['totals']);
+    expect(() => expectFitting('sell', {}, writes)).to.throw('during a release or a cut');
+  });
 });
