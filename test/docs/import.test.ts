@@ -9,7 +9,7 @@ describe('docs/reference/imports.md', () => {
     const meanings = { '4,5': 4.5, '1.234,50': 1234.5, '1 234': 1234, '1e+06': 1_000_000 };
     for (const [text, number] of Object.entries(meanings)) {
       expect(page).to.include(`\`${text}\``);
-      expect(numbersIn(text), text).to.deep.equal([number]);
+      expect(numbersIn(text, 'count'), text).to.deep.equal([number]);
     }
   });
 
