@@ -10,18 +10,9 @@ import { expectKept } from './expect-kept.js';
 import { FRAMES_FILE, hexOf, plainOf, type RecordedFrame } from './frames.js';
 import { recorded, RELEASED_PROTOCOL } from './releases.js';
 
-/** The release sends these only to peers below its own protocol. */
-const UNSENT = ['follow', 'moved', 'follow-table', 'table-changed'];
-
-/** The release's codec also accepts a member without an id, but the release neither sends nor stores such a member. */
-const isSent = ({ message }: RecordedFrame): boolean =>
-  !/"name":"[^"]*","id":null,"address"/.test(JSON.stringify(message));
-
 describe(`protocol ${RELEASED_PROTOCOL}, as ${HEARSAY_VERSION} speaks it,`, () => {
   const text = gunzipSync(readFileSync(recorded(HEARSAY_VERSION, FRAMES_FILE))).toString();
-  const frames = (JSON.parse(text) as RecordedFrame[]).filter(
-    ({ message }) => !UNSENT.includes(message.kind),
-  );
+  const frames = JSON.parse(text) as RecordedFrame[];
 
   it('has neither gained nor lost a message', () => {
     const released = new Set(frames.map(({ message }) => message.kind));
@@ -30,7 +21,7 @@ describe(`protocol ${RELEASED_PROTOCOL}, as ${HEARSAY_VERSION} speaks it,`, () =
   });
 
   it('is read with the same meaning, and written with the same bytes', () => {
-    for (const { message, hex } of frames.filter(isSent)) {
+    for (const { message, hex } of frames) {
       const decoded = decodeFrame(Buffer.from(hex, 'hex'));
       expectKept(decoded.map(plainOf), [message], message.kind);
       expect(hexOf(encodeFrames(decoded, RELEASED_PROTOCOL)), message.kind).to.equal(hex);

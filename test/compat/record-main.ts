@@ -18,6 +18,7 @@ import { recordFiles } from './stored/record-files.js';
 import { recordNewRows } from './stored/record-new-rows.js';
 import { recordRelated } from './stored/record-related.js';
 import { recordRows } from './stored/record-rows.js';
+import { recordShops } from './stored/record-shops.js';
 import { recordSites } from './stored/record-sites.js';
 import { recordUndone } from './stored/record-undone.js';
 import { recordWrites } from './stored/record-writes.js';
@@ -47,6 +48,7 @@ try {
   await recordFiles(installation, folder);
   await recordUndone(installation, folder);
   await recordRelated(installation, folder);
+  await recordShops(installation, folder);
   cpSync(folder, target, { recursive: true });
   writeFileSync(INTERFACE_FILE, asRecord(facts));
   console.log(`wrote ${target} and ${INTERFACE_FILE}`);

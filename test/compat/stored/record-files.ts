@@ -1,4 +1,4 @@
-/** Writes the fixtures of edition 3 with files: a member's folder, a backup, an archive and two offline stores. */
+/** Writes the fixtures with files: a member's folder, a backup, an archive and two offline stores. */
 
 import { join } from 'node:path';
 import { reservePort, reservePorts } from '../../../lab/processes/ports.js';

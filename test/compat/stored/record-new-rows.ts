@@ -10,7 +10,7 @@ import type { Installation } from '../installation.js';
 import { end, pack, save } from './recording.js';
 import { awaited } from './visit-store.js';
 
-const SERVICE = { name: 'raffle' };
+const SERVICE = { name: 'lottery' };
 const options = { user: 'ann' };
 const query = ['all', {}] as const;
 

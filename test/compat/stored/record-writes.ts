@@ -1,4 +1,4 @@
-/** Writes the fixture of a migrated service of edition 3, and of a device with a replaced update. */
+/** Writes the fixture of a migrated service, and of a device with a replaced update. */
 
 import { expect } from 'chai';
 import { reservePort, reservePorts } from '../../../lab/processes/ports.js';
