@@ -181,7 +181,8 @@ export function drawPlan(seed: number): Plan {
     hasTickets: random.child('tickets').chance(1, 2),
     hasTransactions: random.child('transactions').chance(2, 3),
     hasShops: random.child('shops').chance(3, 4),
-    hasHomes: branches > 0 || random.child('homes').chance(7, 8),
+    // As in `runsTransactions`, the primary lifts the write times of the forced updates that follow a sale.
+    hasHomes: service !== 'boards' && (branches > 0 || random.child('homes').chance(7, 8)),
     devices,
     hasRows: service === 'boards' && random.child('rows').chance(2, 3),
     awayDays:
