@@ -152,7 +152,7 @@ export function ownBranchNotes(status: ClusterStatus): string[] {
     const unsent = peerLags.length === 0 ? 0 : Math.min(...peerLags.map(({ records }) => records));
     return [
       `${name} is a branch without a link: no voting member answers`,
-      `${name} serves causal updates and reads alone; forced updates and fresh reads need the link`,
+      `${name} serves causal updates, reads and the updates of its home alone; other forced updates and fresh reads need the link`,
       ...(unsent === 0 ? [] : [`records that ${name} sends when the link returns: ${unsent}`]),
       ...upgrade,
     ];

@@ -31,7 +31,7 @@ export class DeclaredHomes {
     for (const { name, key } of this.#tables.filter(hasHome))
       assert(
         key[0]?.type === 'TEXT',
-        `the \`home\` of ${name} is a name, so its column must be text`,
+        `the \`home\` of ${name} is a name, so its column must be text: declare the first key column as z.string(), in a new table if this one has data`,
       );
     assert(
       names.length === 0 || tables.size > 0,

@@ -119,7 +119,7 @@ function open<Keys>(
     const words = `the key file ${path} cannot be read (${thrownText(cause)})`;
     throw new HearsayError(
       'INVALID',
-      `${withoutSecretPaths(words, [path])}: "hearsay key make FILE" makes one`,
+      `${withoutSecretPaths(words, [path])}: "hearsay key make FILE" makes one, and "hearsay enrol" makes the credential of a branch`,
     );
   }
 }

@@ -141,7 +141,7 @@ function describeBranches(branches: readonly string[], takenAt: string, refill: 
     return `${names} will resend their updates; start the cluster at an address in their --join, and watch "hearsay status"`;
   return (
     `${names} hold the updates after ${takenAt}, of all sites, and will not connect to this cluster; ` +
-    'to get those updates, repeat this command with --refill before you start the cluster'
+    'to get those updates, delete the new folder before you start the cluster, and restore again with --refill'
   );
 }
 
