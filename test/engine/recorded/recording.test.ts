@@ -243,7 +243,7 @@ describe('recorded writes', () => {
       operation: 'sell',
       user: '',
     };
-    const { writes } = recordCall(recording, call, {}, ['totals']);
+    const { writes } = recordCall(recording, call as never, {}, ['totals']);
     expect(() => expectFitting('sell', {}, writes)).to.throw('during a release or a cut');
   });
 });
