@@ -47,6 +47,7 @@ const REGRESSIONS = new Map([
   [25, 'lets an upgraded member catch up, although its log is full before the migration'],
   [69, 'serves queries after the row check of a logged call and a stop'],
   [291, 'marks the second body of a retry that meets an upgraded branch'],
+  [312, 'lets the office refuse no new update of a home from an old copy of its rows'],
   [460, 'stops a process whose listener has a connection that it has not yet opened'],
   [866, 'compares a device only with a replica that has the last updates'],
   [822, 'does the same while only a branch has those updates'],
@@ -62,7 +63,7 @@ const REGRESSIONS = new Map([
 function planOf(seed: number): Plan {
   // Further faults, devices and clients would change the schedule in which these seeds have failed.
   const whole = drawPlan(seed);
-  if (seed === 460) return whole;
+  if (seed === 312 || seed === 460) return whole;
   const faults = whole.faults.filter((fault) => fault !== crashWithinGroup);
   const earlier = { ...whole, faults, hasHomes: false, hasStock: false };
   if (SEEDS_WITH_ALL_CLIENTS.has(seed)) return earlier;

@@ -92,7 +92,9 @@ export class HomeGuard implements DriverPart {
       return this.#objectionAtOffice(home) ?? this.#objectionToSlip(home);
     }
     const written = [...homeRows].filter(([table]) => inForce.tables.includes(table));
-    for (const name of new Set(written.flatMap(([, names]) => [...names]))) {
+    // An update that writes nothing, or refuses, may still rest on an old copy of its home's rows.
+    const read = home !== undefined && inForce.tables.length > 0 ? [home] : [];
+    for (const name of new Set([...read, ...written.flatMap(([, names]) => [...names])])) {
       if (isHomeOfBranch(state.membership, name)) return this.#objectionToRows(body, name);
       const objection = this.#objectionAtOffice(name);
       if (objection !== undefined) return objection;
@@ -101,13 +103,14 @@ export class HomeGuard implements DriverPart {
   }
 
   #objectionToRows({ operation }: UpdateBody, branch: string): Objection {
-    const cause = `only the branch ${branch} may write the rows of its home`;
     return operation === IMPORT.name
       ? {
           code: 'INVALID',
-          message: `${cause}; import them before the branch joins, or let an update of that home write them`,
+          message: `only the branch ${branch} may write the rows of its home; import them before the branch joins, or let an update of that home write them`,
         }
-      : notYet(`${cause}, and ${operation} runs there once all members have this release`);
+      : notYet(
+          `only the branch ${branch} decides on its rows, and ${operation} runs there once all members have this release`,
+        );
   }
 
   #objectionAtOffice(home: string): Objection | undefined {

@@ -5,6 +5,7 @@ import { z } from 'zod';
 import type { WorldInit } from '../../../lab/sim/world.js';
 import { HearsayError } from '../../../src/base/errors.js';
 import { IMPORT } from '../../../src/base/import-update.js';
+import { refuse } from '../../../src/base/refusal.js';
 import type { Client } from '../../../src/client/api.js';
 import { concernsOf } from '../../../src/client/status/branch-notes.js';
 import type { Update } from '../../../src/engine/contract/contract.js';
@@ -369,25 +370,38 @@ describe('a home', function () {
       expect(await sell(await stocked('rm-1', 9, 'br-1'))).to.equal(1);
     });
 
-    it("lets the office write no branch's row for an update whose home is not in force yet", async () => {
-      await start({ replicas: 3 });
-      const recount = {
-        ...{ about: '', ordering: 'forced', home: 'shop', args: z.object({ shop: z.string() }) },
-        apply: (db: MergedDatabase<never>, { shop }: { shop: string }) =>
-          db.put('stock' as never, { ...teaAt(shop), left: 1 } as never),
-      } as unknown as Update;
-      const next = tillWith(({ updates }) => ({ updates: { ...updates, recount } }));
-      const primary = world.replicas.find(({ name }) => scene.report(name)['role'] === 'primary');
-      const others = world.replicas.filter((host) => host !== primary).map(({ name }) => name);
-      const [spare = '', last = ''] = others;
-      for (const site of [spare, primary?.name ?? '', 'br-1']) await upgrade(site, next);
-      await world.until(world.replica(last).shutDown());
-      const client = await scene.clientAt('br-1', { timeoutMs: 8000 });
-      const early = await scene.failureOf(client.update('recount', { shop: 'br-1' }));
-      expect(early.message).to.include('recount runs there once all members have this release');
-      await upgrade(last, next);
-      await world.until(client.update('recount', { shop: 'br-1' }));
-      expect(await sell(client)).to.equal(1);
-    });
+    const countOf = (db: MergedDatabase<never>): unknown =>
+      db.get('SELECT count(*) AS n FROM receipts')?.['n'];
+    const NEW_UPDATES = {
+      writes: (db: MergedDatabase<never>) => db.put('stock' as never, { ...TEA, left: 1 } as never),
+      'only reads': countOf,
+      refuses: (db: MergedDatabase<never>) => (countOf(db) === 0 ? refuse('no sale yet') : null),
+    };
+    for (const [kind, apply] of Object.entries(NEW_UPDATES))
+      it(`keeps the office from deciding a new update that ${kind}, before its home is in force`, async () => {
+        await start({ replicas: 3 });
+        const args = z.object({ shop: z.string() });
+        const recount = {
+          about: '',
+          ordering: 'forced',
+          home: 'shop',
+          args,
+          apply,
+        } as unknown as Update;
+        const next = tillWith(({ updates }) => ({ updates: { ...updates, recount } }));
+        const primary = world.replicas.find(({ name }) => scene.report(name)['role'] === 'primary');
+        const others = world.replicas.filter((host) => host !== primary).map(({ name }) => name);
+        const [spare = '', last = ''] = others;
+        for (const site of [spare, primary?.name ?? '', 'br-1']) await upgrade(site, next);
+        await world.until(world.replica(last).shutDown());
+        const client = await scene.clientAt('br-1', { timeoutMs: 8000 });
+        const early = await scene.failureOf(client.update('recount', { shop: 'br-1' }));
+        expect(early.message).to.include('recount runs there once all members have this release');
+        expect(await sell(await stocked('br-1', 9))).to.equal(1);
+        await upgrade(last, next);
+        const { result } = await world.until(client.update('recount', { shop: 'br-1' }));
+        expect(result).to.equal(apply === countOf ? 1 : null);
+        expect(await sell(client)).to.equal(2);
+      });
   });
 });
