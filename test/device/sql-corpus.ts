@@ -170,7 +170,9 @@ export const corpusOf = (used: Package): hearsay.Service =>
           // SQLite takes only a constant as a likelihood.
           const marks = name === 'likelihood' ? '? + ?, 0.5' : Array(count).fill('?').join();
           const sql = `SELECT quote("${name}"(${marks}) ${over}) AS v FROM (VALUES (1), (2))`;
-          const firsts = [[], [...MANY, ...EXTREME], MANY][count] ?? FEW.slice(3, 5);
+          // Only a replica limits the memory of a query.
+          const extreme = name === 'zeroblob' ? [] : EXTREME;
+          const firsts = [[], [...MANY, ...extreme], MANY][count] ?? FEW.slice(3, 5);
           return argumentsOf(count, firsts).map(
             (params) => caught(() => db.get(sql, params)?.['v']) as string,
           );

@@ -111,4 +111,28 @@ describe('the limit on one value', () => {
       expect(build()).to.have.property('value');
       db.close();
     });
+
+  const HANDLERS = {
+    'returns a default': () => null,
+    'throws its own error': () => expect.fail('no such report'),
+  };
+
+  for (const [how, handle] of Object.entries(HANDLERS))
+    it(`asks for a recovery although the work catches the failure, and ${how}`, async () => {
+      const db = await openSqlDatabase({ isInterruptible: true });
+      await db.recovery?.prepare();
+      const work = (): unknown => {
+        try {
+          return db.get('SELECT zeroblob(2000)');
+        } catch {
+          return handle();
+        }
+      };
+      expect(() => db.withValuesUpTo(1000, work))
+        .to.throw(FatalError)
+        .with.property('isExhaustion', true);
+      db.recovery?.recover();
+      expect(work()).to.be.an('object');
+      db.close();
+    });
 });
