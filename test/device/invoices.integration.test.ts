@@ -161,7 +161,8 @@ describe('predictions in Chromium', function () {
       [bob, 'bob', paid('bob')],
     ] as const;
     for (const [{ user, tabs }, shop, invoices] of expected) {
-      const { value } = await admin.query('latest', { shop, limit: 99 }, { consistency: 'fresh' });
+      const owner = closedLater(await connect(members[1].url, { user, timeoutMs: 60_000 }));
+      const { value } = await owner.query('latest', { shop, limit: 99 }, { consistency: 'fresh' });
       expect(value, shop).to.deep.equal(invoices);
       for (const page of tabs)
         await until(
@@ -170,7 +171,6 @@ describe('predictions in Chromium', function () {
             JSON.stringify(await page.evaluate((name) => tab.shown(name), shop)) ===
             JSON.stringify(invoices),
         );
-      const owner = closedLater(await connect(members[1].url, { user, timeoutMs: 60_000 }));
       const scan = await describeFile(new Blob([`${user} 1`]));
       expect(await (await downloadFile(owner, scan, 'ofShop', { shop })).text()).to.equal(
         `${user} 1`,
