@@ -25,8 +25,8 @@ const OVERTIME_THINK_MS = 2000;
 /** After their return, devices meet their own faults for this long. */
 const RETURN_MS = 1000;
 
-/** A floor moves only once a minute. */
-const PATIENCE_MS = 90_000;
+/** A floor moves only once a minute, and a replica that is hashing its state leaves its tombstones to the next move. */
+const PATIENCE_MS = 150_000;
 const POLL_MS = 100;
 
 export class OfflineClients {
