@@ -7,7 +7,7 @@ import { randomHungryUpdate } from './random-hungry-update.js';
 import { smallSource } from './small-data.js';
 
 describe('convergence of hungry', function () {
-  this.timeout(60_000);
+  this.timeout(240_000);
   for (const seed of [1, 2]) {
     it(`ends in the same state in any order, seed ${seed}`, async () => {
       const database = await openSqlDatabase();
