@@ -61,8 +61,8 @@ describe('service code that overruns', () => {
   let world: World;
   let client: BackupClient;
 
-  async function start(replicas = 3) {
-    world = new World({ seed: 1, service: JOBS, replicas, frontends: 1 });
+  async function start(replicas = 3, seed = 1) {
+    world = new World({ seed, service: JOBS, replicas, frontends: 1 });
     await world.start();
     client = (await world.client([], { user: 'ann', timeoutMs: 60_000 })) as BackupClient;
   }
@@ -301,20 +301,21 @@ describe('service code that overruns', () => {
     await expectEverywhere([]);
   });
 
-  it('continues after two updates that end only if the other has not run', async () => {
-    await start(2);
-    costOf = (_, __, db) => (db.all('SELECT * FROM causal').length > 1 ? ENDLESS : 0);
-    for (const [job, name] of ['rm-1', 'rm-2'].entries()) {
-      for (const each of ['rm-1', 'rm-2']) await world.until(world.crash(each));
-      await world.until(world.startReplica(name));
-      const alone = await world.client([], { user: 'ann' });
-      await world.until(alone.update('causal', { job: `move ${job}` }));
-    }
-    await world.until(world.startReplica('rm-1'));
-    await world.run(30_000);
-    expect(world.replicas.map(({ driver }) => driver?.waitsFor)).to.deep.equal([null, null]);
-    expect(await failed()).to.have.length(2);
-  });
+  for (const seed of [1, 2, 3, 4, 5, 6])
+    it(`continues after two updates that end only if the other has not run, seed ${seed}`, async () => {
+      await start(2, seed);
+      costOf = (_, __, db) => (db.all('SELECT * FROM causal').length > 1 ? ENDLESS : 0);
+      for (const [job, name] of ['rm-1', 'rm-2'].entries()) {
+        for (const each of ['rm-1', 'rm-2']) await world.until(world.crash(each));
+        await world.until(world.startReplica(name));
+        const alone = await world.client([], { user: 'ann' });
+        await world.until(alone.update('causal', { job: `move ${job}` }));
+      }
+      await world.until(world.startReplica('rm-1'));
+      await world.run(30_000);
+      expect(world.replicas.map(({ driver }) => driver?.waitsFor)).to.deep.equal([null, null]);
+      expect(await failed()).to.have.length(2);
+    });
 
   it('lets an operator retry the failed update, in vain or after a fix', async () => {
     await start();
