@@ -14,9 +14,10 @@ export function onFlow(turn: Turn, flow: Extract<FrontendEvent, { kind: 'flow' }
   const { state, nowMs } = turn;
   const replica = state.replicaByLink.get(flow.link);
   if (replica === undefined) return;
+  // The last receipt arrives before the answer, because the replica must still store the request.
   replica.sendsUntilMs = flow.isSending
     ? nowMs + PROGRESS_MS + 2 * (replica.roundTripMs ?? 0)
-    : nowMs;
+    : Math.min(replica.sendsUntilMs, nowMs + PROGRESS_MS);
   if (!(flow.isSending || flow.isReceiving) || nowMs - replica.noticedAtMs < NOTICE_MS) return;
   replica.noticedAtMs = nowMs;
   const clients = new Set<LinkId>();
