@@ -12,7 +12,7 @@ const SEARCH_FOLDER =
   process.env.SEARCH_RESULTS ||
   join(process.env.XDG_CACHE_HOME || join(homedir(), '.cache'), 'hearsay-search');
 
-const GENERATED = /(^|\/)(\.git|\.launch-.*|node_modules|dist|.*\.log|times\.txt)$|^data$/;
+const GENERATED = /(^|\/)(\.git|\.launch-.*|node_modules|dist|dist-.*|.*\.log|times\.txt)$|^data$/;
 const CODE_AND_DATA =
   /^(src|lab|db|test|scripts|bench|examples)(\/|$)|^(package|tsconfig|\.mocharc).*\.json$/;
 const MANUAL = /\.md$/;
