@@ -393,6 +393,8 @@ class Run {
     const { problems, exemptions } = await this.#offline.finish(this.#scene.lostDisks);
     this.#problems.push(...problems);
     this.#offlineExemptions = exemptions;
+    // The devices' last updates may still be on their way to other replicas, whose states are compared.
+    if (problems.length === 0) await this.#world.until(this.#reachesRest());
   }
 
   async #playRows(): Promise<void> {
