@@ -43,6 +43,22 @@ describe('a start on rows of another declaration', () => {
     });
   }
 
+  for (const [schema, value] of [
+    [z.array(text), ['hot']],
+    [z.object({ city: text }), { city: 'York' }],
+  ] as const)
+    it(`refuses text under the name of an undone ${schema.type}`, async () => {
+      members = await Members.start(withColumn(1));
+      await members.release('rm-2', withColumn(2, schema.optional()));
+      await members.put('rm-2', 'rows', { id: 'a', value });
+      await members.release('rm-2', withColumn(1));
+      for (const name of ['rm-1', 'rm-2'])
+        expect(await members.release(name, withColumn(2, text.optional())), name).to.match(
+          /^refused: .*rows.value/,
+        );
+      expect(await members.release('rm-1', withColumn(2, schema.optional()))).to.equal('');
+    });
+
   it('refuses a rollback after a kill that would lose a row with null', async () => {
     members = await Members.start(withColumn(1, text));
     await members.release('rm-2', withColumn(2, text.nullable()));

@@ -91,10 +91,10 @@ function findingOf(
   const isRunning =
     ran.includes(markOf(table.identity, own)) || peers.some(({ tables }) => isAmong(tables));
   // A release that no replica runs any more may have written no row with its default.
-  // No migration has renamed its key, so a key with other names has another meaning.
+  // No migration has changed its keys or types, so other ones have another meaning.
   const isCertain =
     source === 'hidden'
-      ? kind === 'key' || (misfit.isCertain && kind !== 'default')
+      ? kind === 'key' || kind === 'type' || (misfit.isCertain && kind !== 'default')
       : misfit.isCertain;
   return {
     cause: `CHANGED COLUMN: ${title} ${words}`,
