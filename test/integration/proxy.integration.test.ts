@@ -193,6 +193,24 @@ describe('front ends behind nginx', () => {
     }
   });
 
+  it('have replicas that refuse every proxy if they have no key', async () => {
+    const open = await ProcessCluster.start({ replicas: 1, frontends: 1 });
+    const dial = (headers: Record<string, string>) =>
+      new Promise<string>((resolve) => {
+        const socket = new WebSocket(`ws://${open.addressOf('rm-1')}`, { headers });
+        socket.on('error', ({ message }) => resolve(message));
+        socket.on('open', () => (socket.close(), resolve('open')));
+      });
+    try {
+      expect(await dial({})).to.equal('open');
+      expect(await dial({ 'X-Forwarded-For': '192.0.2.1' })).to.include('403');
+      expect(await dial({ Host: 'office.example.com' })).to.include('403');
+      await open.part('rm-1').says(/x-forwarded-for shows a proxy.*--cluster-key/);
+    } finally {
+      await open.close();
+    }
+  });
+
   it('refuse every proxy if they require no tokens', async () => {
     const open = await ProcessCluster.start({ replicas: 1, frontends: 1 });
     const proxy = await startNginx({ frontends: open.urls });

@@ -109,8 +109,8 @@ export interface WebPolicy {
   readonly allowOrigins?: readonly string[] | undefined;
   /** IP addresses and networks whose `X-Forwarded-For` is believed, besides loopback. */
   readonly trustedProxies?: readonly string[] | undefined;
-  /** Only the loopback address protects this listener, so a proxy would expose it. */
-  readonly isLocalOnly?: boolean;
+  /** What this process lacks, if only the loopback address protects it. A proxy would then expose it. */
+  readonly lacks?: 'tokens' | 'key' | undefined;
 }
 
 export interface ListenInit {

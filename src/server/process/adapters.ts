@@ -128,10 +128,18 @@ function openNetwork(
   const reported = reportingDials(trusted, scheduler, sink, (address) =>
     mayBeInternal(options, address),
   );
-  const inner = disturbable(options, scheduler, reported);
+  const isUnguarded = guards && clusterKey === null && !insecure;
+  const inner = disturbable(options, scheduler, isUnguarded ? refusingProxies(reported) : reported);
   const ca = () => tlsFiles?.identity().ca;
   const init = { inner, scheduler, name: nameOf(name), guards, credentials, ca, onProblem };
   return { listen: place, ...openAccess(options, init), certificates };
+}
+
+function refusingProxies(inner: Transport): Transport {
+  return {
+    listen: (init) => inner.listen({ ...init, web: { lacks: 'key' } }),
+    dial: (address) => inner.dial(address),
+  };
 }
 
 /** A branch that joins by `wss://` never dials a member without TLS, whatever address that member advertises. */

@@ -20,7 +20,7 @@ describe('the HTTP service of a listener', () => {
     listener = await transport.listen({
       address: '127.0.0.1:0',
       onConnection: (connection) => connection.close({ kind: 'normal', message: '' }),
-      web: { isLocalOnly: true, allowOrigins: ['http://listed.example:8080'] },
+      web: { lacks: 'tokens', allowOrigins: ['http://listed.example:8080'] },
       httpService: { path: '/v1', answer: (request) => answer(request) },
     });
   });

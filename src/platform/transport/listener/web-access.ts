@@ -16,9 +16,14 @@ const PROXY_HEADERS = [
   'x-real-ip',
 ];
 
-const UNPROTECTED =
-  'this front end requires no tokens, so every client of the proxy could act as the administrator: ' +
-  'start it with --token-key FILE, or with --insecure if the proxy authenticates clients';
+const UNPROTECTED = {
+  tokens:
+    'this front end requires no tokens, so every client of the proxy could act as the administrator: ' +
+    'start it with --token-key FILE, or with --insecure if the proxy authenticates clients',
+  key:
+    'this replica has no cluster key, so every client of the proxy could read and change all data: ' +
+    'start it with --cluster-key FILE, or with --insecure if the proxy authenticates clients',
+};
 
 export class WebAccess {
   readonly #policy: WebPolicy;
@@ -34,11 +39,12 @@ export class WebAccess {
 
   /** Returns the reason to refuse a request, or null. Logs the reason too, because browsers hide it from the page. */
   objectionTo(request: IncomingMessage): string | null {
-    const { allowOrigins, isLocalOnly } = this.#policy;
+    const { allowOrigins, lacks } = this.#policy;
     const origin =
       foreignPage(request, allowOrigins) ??
-      (isLocalOnly ? reboundPage(request, allowOrigins) : null);
-    if (origin === null) return isLocalOnly ? this.#objectionToProxy(request) : null;
+      (lacks === undefined ? null : reboundPage(request, allowOrigins));
+    if (origin === null)
+      return lacks === undefined ? null : this.#objectionToProxy(request, UNPROTECTED[lacks]);
     const objection = `pages of other hosts may not connect unless --allow-origin lists them: ${closeMessage(origin)}`;
     this.#report('foreign-page', objection);
     return objection;
@@ -64,10 +70,10 @@ export class WebAccess {
     return this.#proxies?.check(address, familyOf(address)) ?? false;
   }
 
-  #objectionToProxy(request: IncomingMessage): string | null {
+  #objectionToProxy(request: IncomingMessage, risk: string): string | null {
     const sign = signOfProxy(request);
     if (sign === null) return null;
-    const objection = `${sign} shows a proxy, and ${UNPROTECTED}`;
+    const objection = `${sign} shows a proxy, and ${risk}`;
     this.#report('unprotected', `a request was refused: ${objection}`);
     return objection;
   }
