@@ -44,11 +44,16 @@ const FOLDERS: Partial<Plan> = {
   ...{ faults: [], loadMs: 5000 },
 };
 
-async function expectRun(seed: number, plan: Partial<Plan>, feature: string): Promise<void> {
+/** Any change of timing alters what a seed does, so further seeds run until one has the feature. */
+async function expectRun(first: number, plan: Partial<Plan>, feature: string): Promise<void> {
   const options = { trace: false, plan: { ...BUSY, ...plan } };
-  const { problems, features } = await playSeed(seed, await makeComponents(), options);
-  expect(problems).to.deep.equal([]);
-  expect(features).to.include(feature);
+  const components = await makeComponents();
+  for (let seed = first; seed < first + 8; seed++) {
+    const { problems, features } = await playSeed(seed, components, options);
+    expect(problems, `seed ${seed}`).to.deep.equal([]);
+    if (features.includes(feature)) return;
+  }
+  expect.fail(`no seed has reached ${feature}`);
 }
 
 interface ExecutedWrite extends TableWrite {
