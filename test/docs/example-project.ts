@@ -122,7 +122,9 @@ export class ExampleProject extends ProjectCopy {
       } else if (language === 'js') module += text;
       else if (language === 'console') await this.#compare(text);
       else if (language === 'sh') for (const line of text.trim().split('\n')) await this.type(line);
-      else throw new Error(`no test runs this block of ${page}:\n${text}`);
+      // conversion.test.ts runs the one block of SQL.
+      else if (!text.includes(' CONVERT '))
+        throw new Error(`no test runs this block of ${page}:\n${text}`);
     }
     if (module !== '') await this.#runModule(prelude + module);
   }
