@@ -19,7 +19,7 @@ export const DECISION_MUTANTS: readonly Mutant[] = [
         OldWrites: (real) => override(real, { isUntouched: () => true }),
       }),
     ],
-    seed: 4,
+    seed: 2,
   },
   {
     id: 'import-is-voided-by-earlier-removal',

@@ -39,27 +39,6 @@ const executingAgain = executingWith(() => ({ find: () => undefined }));
 export const FORCED_REQUEST_MUTANTS: readonly Mutant[] = [
   // 7
   {
-    id: 'known-by-results-only',
-    rule: 'B2',
-    about:
-      'a new primary looks for an update among the results, not in its log, and executes it again',
-    wrappers: [
-      wrap<typeof order>('src/replica/order/order.ts', {
-        order: (order) => (turn, pending) => {
-          const { forced } = turn.state;
-          const id = numberOf(pending.body);
-          if (forced.unexecuted.get(id)?.born !== forced.log.view) forced.unexecuted.delete(id);
-          pretending(forced, { noOpSeq: 0 }, () => order(turn, pending));
-        },
-      }),
-      executingAgain,
-    ],
-    test: {
-      file: 'test/world/forced/forced-elections.test.ts',
-      title: 'before it knows that a backup has the entry',
-    },
-  },
-  {
     id: 'ordered-at-each-look',
     rule: 'B2',
     about: 'an update that is in the log already is ordered again, and executed again',

@@ -157,7 +157,10 @@ export const TABLE_MUTANTS: readonly Mutant[] = [
         },
       }),
     ],
-    test: RANGES,
+    test: {
+      file: 'test/world/queries/watched-ranges.test.ts',
+      title: 'old and new list, and of a joined row, in memory',
+    },
   },
   {
     id: 'interval-unreported',

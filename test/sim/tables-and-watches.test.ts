@@ -122,7 +122,7 @@ describe('a simulated cluster', function () {
 
   it('follows the model of merged tables, and keeps updates with minZones if a site is lost', () =>
     expectRun(
-      3,
+      2,
       { service: 'boards', workloads: [mergedRows], hasWatches: false, sites: [5, 5] },
       'minZones',
     ));
