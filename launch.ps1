@@ -2,7 +2,7 @@
 # All it does itself is find Node.js; scripts/launch.mjs installs, builds, and runs src/tools/cli, which does the rest.
 
 if (-not (Get-Command node -ErrorAction SilentlyContinue)) {
-  [Console]::Error.WriteLine('hearsay: Node.js 20.19 or newer is needed, and no node was found; get it from https://nodejs.org')
+  [Console]::Error.WriteLine('hearsay: Node.js 26 or newer is needed, and no node was found; get it from https://nodejs.org')
   exit 1
 }
 $check = Join-Path $PSScriptRoot 'scripts/check-node.cjs'

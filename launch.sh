@@ -7,7 +7,7 @@ set -eu
 # Some who start daemons close it.
 (: >&2) || exec 2>/dev/null
 if ! command -v node >/dev/null 2>&1; then
-  echo 'hearsay: Node.js 20.19 or newer is needed, and no node was found; get it from https://nodejs.org' >&2
+  echo 'hearsay: Node.js 26 or newer is needed, and no node was found; get it from https://nodejs.org' >&2
   exit 1
 fi
 

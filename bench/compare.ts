@@ -52,7 +52,7 @@ export async function compare(init: CompareInit): Promise<Comparison[]> {
 }
 
 async function warmUp(side: Side, run: Run): Promise<void> {
-  for (let done = 0; done < WARM_UP_OPERATIONS; ) done += (await side.measure(run)).operations;
+  for (let done = 0; done < WARM_UP_OPERATIONS;) done += (await side.measure(run)).operations;
 }
 
 async function open(

@@ -5,7 +5,7 @@ import { assert } from '../src/base/assert.js';
 import { HOST, type PeerSession } from './beside/peer.js';
 import type { Shape } from './plan.js';
 
-const TIMESTAMP_HEADER = Buffer.from('Hearsay-Timestamp');
+const TIMESTAMP_HEADER = 'hearsay-timestamp';
 
 interface JsonAnswer {
   readonly body: unknown;
@@ -45,8 +45,8 @@ export function openJson(port: number, connections: number): JsonClient {
   };
 }
 
-class AnswerReader implements Dispatcher.DispatchHandlers {
-  readonly onError: (error: Error) => void;
+class AnswerReader implements Dispatcher.DispatchHandler {
+  readonly #onError: (error: Error) => void;
   readonly #onAnswer: (answer: JsonAnswer) => void;
   readonly #path: string;
   readonly #expected: number;
@@ -63,28 +63,28 @@ class AnswerReader implements Dispatcher.DispatchHandlers {
     this.#path = path;
     this.#expected = expected;
     this.#onAnswer = onAnswer;
-    this.onError = onError;
+    this.#onError = onError;
   }
 
-  onConnect(): void {}
+  onRequestStart(): void {}
 
-  /** `headers` has names and values in turn. */
-  onHeaders(status: number, headers: Buffer[]): boolean {
+  onResponseStart(_: unknown, status: number, headers: Record<string, unknown>): void {
     this.#status = status;
-    const at = headers.findIndex((name) => TIMESTAMP_HEADER.equals(name));
-    if (at >= 0) this.#timestamp = String(headers[at + 1]);
-    return true;
+    this.#timestamp = (headers[TIMESTAMP_HEADER] as string | undefined) ?? '';
   }
 
-  onData(piece: Buffer): boolean {
+  onResponseData(_: unknown, piece: Buffer): void {
     this.#pieces.push(piece);
-    return true;
   }
 
-  onComplete(): void {
+  onResponseError(_: unknown, error: Error): void {
+    this.#onError(error);
+  }
+
+  onResponseEnd(): void {
     const text = Buffer.concat(this.#pieces).toString();
     if (this.#status !== this.#expected)
-      this.onError(new Error(`${this.#path} failed with ${this.#status}: ${text.trim()}`));
+      this.#onError(new Error(`${this.#path} failed with ${this.#status}: ${text.trim()}`));
     else this.#onAnswer({ body: JSON.parse(text), timestamp: this.#timestamp });
   }
 }

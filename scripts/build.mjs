@@ -45,7 +45,7 @@ function stripTypes(folders) {
     outdir: 'dist',
     absWorkingDir: root,
     platform: 'node',
-    target: 'es2023',
+    target: 'node26',
     sourcemap: true,
     sourcesContent: false,
     logLevel: 'error',

@@ -120,7 +120,7 @@ async function bundlePrograms(command, { sourcemap }) {
     sourcemap,
     platform: 'node',
     format: 'esm',
-    target: 'node20',
+    target: 'node26',
     mainFields: ['module', 'main'],
     // These look for files beside their own.
     external: ['blessed', 'classic-level', 'esbuild', 'sql.js', 'pg', 'pgpass'],
@@ -232,7 +232,7 @@ async function keepShippedStates() {
     platform: 'node',
     packages: 'external',
     format: 'esm',
-    target: 'node20',
+    target: 'node26',
   });
   const { keepShippedState, services } = await import(pathToFileURL(outfile));
   rmSync(outfile);

@@ -15,7 +15,7 @@ function isOlder(version, than) {
 if (isOlder(process.versions.node, needed)) {
   const { node } = process.versions;
   process.stderr.write(
-    `hearsay: Node.js ${needed.replace(/\.0$/, '')} or newer is needed, this is ${node} (${process.execPath}); ` +
+    `hearsay: Node.js ${needed.replace(/(\.0)+$/, '')} or newer is needed, this is ${node} (${process.execPath}); ` +
       'get it from https://nodejs.org\n',
   );
   process.exit(1);

@@ -16,7 +16,8 @@ import { inAscii } from './bundle-checks.mjs';
 const PLACED = /node_modules[\\/]classic-level[\\/][\w-]+\.js$/;
 
 /** Modules that import what is not in the bundle. */
-const IMPORTING = /[\\/]service-file[\\/]own-service\.ts$/;
+const IMPORTING =
+  /[\\/](service-file[\\/]own-service\.ts|proxy-agent-negotiate[\\/]dist[\\/]index\.js)$/;
 
 /**
  * quick-main.ts calls the bundle as a function, and gives it what only a module has: a compiled script knows
@@ -56,7 +57,7 @@ const compiledOf = (folder, command) =>
 /** Bundles the command into `folder`. Returns the names of its files, and esbuild's metafile. */
 export async function bundleCommand(root, folder, { sourcemap }) {
   const common = {
-    ...{ outdir: folder, absWorkingDir: root, bundle: true, platform: 'node', target: 'node20' },
+    ...{ outdir: folder, absWorkingDir: root, bundle: true, platform: 'node', target: 'node26' },
     ...{ sourcemap, logLevel: 'warning', metafile: true },
   };
   const bundled = await build({

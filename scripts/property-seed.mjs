@@ -3,7 +3,7 @@
  * first (.mocharc.json). `npm run fuzz` tries other seeds through PROPERTY_SEED.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 
 const seed = process.env.PROPERTY_SEED ?? '20260';
 if (!/^-?\d{1,10}$/.test(seed))

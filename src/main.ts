@@ -15,8 +15,8 @@ import { problemAt } from './tools/cli/ports.js';
 import { END_SIGNALS, outlivesTerminal, type Surroundings } from './tools/cli/surroundings.js';
 import { wordsToRun } from './tools/reload/standby.js';
 import { RealScheduler, SystemRandom } from './platform/runtime/system.js';
+import { IS_BUN } from './platform/transport/bun.js';
 import { allowDistantAddresses } from './platform/transport/dial-deadline.js';
-import * as zlib from 'node:zlib';
 
 const surroundings: Surroundings = {
   stdin: process.stdin,
@@ -62,9 +62,9 @@ process.stdout.on('error', (error) => {
 
 /** Rejects an old Node.js, for which npm only prints a warning. */
 function expectNode(): void {
-  // `crc32` is the newest function that the program needs.
-  if ('crc32' in zlib) return;
-  const needed = manifest().engines.node.replace(/^>=(.*?)(\.0)?$/, '$1');
+  const needed = Number.parseInt(manifest().engines.node.replace('>=', ''), 10);
+  // Bun reports the version of Node.js that it imitates, and runs only the clients' commands.
+  if (IS_BUN || Number.parseInt(process.versions.node, 10) >= needed) return;
   throw new FatalError(
     `Node.js ${needed} or newer is needed, this is ${process.versions.node} (${process.execPath}); ` +
       'get it from https://nodejs.org',

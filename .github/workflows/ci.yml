@@ -13,7 +13,7 @@ jobs:
     runs-on: ubuntu-latest
     # .ci/run installs Debian's packages. Ubuntu has no package of Chromium.
     container:
-      image: node:20-bookworm
+      image: node:26-bookworm
       # Docker's own /dev/shm forbids programs, so .ci/run would not use it.
       options: --init --tmpfs /dev/shm:rw,exec,size=8g
     timeout-minutes: 30
@@ -22,9 +22,6 @@ jobs:
         with:
           # The rolling upgrade builds the previous release from the history.
           fetch-depth: 0
-      - uses: mamba-org/setup-micromamba@v2
-        with:
-          init-shell: none
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - run: .ci/run
 
@@ -39,6 +36,6 @@ jobs:
       - uses: actions/checkout@v4
       - uses: actions/setup-node@v4
         with:
-          node-version: 20
+          node-version: 26
       - run: npm ci
       - run: npm test

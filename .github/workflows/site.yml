@@ -17,7 +17,7 @@ jobs:
       - uses: actions/checkout@v4
       - uses: actions/setup-node@v4
         with:
-          node-version: 20
+          node-version: 26
       - run: npm run site -- --base "$BASE"
         env:
           BASE: ${{ vars.SITE_BASE || github.event.repository.name }}

@@ -84,7 +84,7 @@ export class Servers {
   /** Asks until the answer is yes; to reject counts as no. Rejects when a server ends, or time is up. */
   async untilReady(what: string, ask: () => Promise<boolean>): Promise<void> {
     const endMs = performance.now() + READY_LIMIT_MS;
-    for (let problem = ''; ; ) {
+    for (let problem = ''; ;) {
       // Before anybody is asked: at the port of one that could not start somebody else may listen.
       for (const [name, child] of this.#started) {
         if (isRunning(child)) continue;

@@ -50,7 +50,7 @@ class Follower {
   }
 
   async untilChanged(): Promise<void> {
-    for (const before = this.#digest; this.#digest === before; ) {
+    for (const before = this.#digest; this.#digest === before;) {
       const next = await this.#answers.next();
       assert(next.done !== true, 'the watch continues');
       let answer = next.value.value as RowsAnswer;

@@ -48,7 +48,7 @@ export class ProxiedConnection {
   #carry(source: Socket, sink: Socket, lane: Lane): void {
     let hasEnded = false;
     source.setNoDelay(true);
-    source.on('data', (piece) => {
+    source.on('data', (piece: Buffer) => {
       source.pause();
       void this.#pass(piece, sink, lane).then(() => source.resume());
     });

@@ -143,7 +143,7 @@ function groupsOf({ operations, leastCopies }: History): Groups {
 
 function stepsFrom(from: number, to: number, next: ReadonlyMap<number, Step>): readonly Step[] {
   const steps: Step[] = [];
-  for (let at = from; at !== to; ) {
+  for (let at = from; at !== to;) {
     const step = next.get(at);
     if (step === undefined) return steps;
     steps.push(step);

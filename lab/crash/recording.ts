@@ -80,7 +80,7 @@ export class Recording {
     const operations: Operation[] = [];
     const local = (path: string): string =>
       path.startsWith('/') ? relative(this.#root, path) : path;
-    for (let at = 0; at + HEADER_BYTES <= trace.length; ) {
+    for (let at = 0; at + HEADER_BYTES <= trace.length;) {
       const field = (index: number): number => Number(trace.readBigUInt64LE(at + 8 * index));
       const [kind, bytesAt] = [KINDS[field(0)], at + HEADER_BYTES + field(3)];
       const end = bytesAt + field(4);

@@ -85,7 +85,7 @@ export async function deleteNineTenths(
   const deletedAtMs = performance.now();
   let finalBytes = largest();
   while (finalBytes >= 2 * liveBytes && performance.now() - deletedAtMs < patienceMs) {
-    for (const untilMs = performance.now() + LOOK_APART_MS; performance.now() < untilMs; ) {
+    for (const untilMs = performance.now() + LOOK_APART_MS; performance.now() < untilMs;) {
       await timed(prober.update('add', { key: 'probes', amount: 1 }));
       await sleep(PROBE_APART_MS);
     }

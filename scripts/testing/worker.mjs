@@ -4,7 +4,6 @@ import { on } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { setFlagsFromString } from 'node:v8';
 import { config } from 'chai';
 import Mocha from 'mocha';
 import { isIntegration, ROOT } from './levels.mjs';
@@ -13,26 +12,6 @@ import { isIntegration, ROOT } from './levels.mjs';
 const UNIT_TIMEOUT_MS = 120_000;
 const ERROR_LENGTH = 3000;
 const CLOCK_TICKS_PER_SECOND = 100;
-
-/**
- * V8's optimizer would take a quarter of this process's CPU time, so it does less. V8's flags change between
- * versions, so these apply only to the version on which they were measured.
- */
-const NODE_20_FLAGS = [
-  '--interrupt-budget=250000',
-  '--max-inlined-bytecode-size-cumulative=200',
-  '--max-valid-polymorphic-map-count=10',
-  '--wasm-tiering-budget=200000000',
-  '--no-flush-bytecode',
-  '--always-sparkplug',
-];
-
-/** The servers of these tests keep the product's settings. Optimized code could behave differently, or pays off. */
-const OPTIMIZED = [
-  ...['chaos/', 'engine/', 'integration/durability', 'tools/cli/runaway'],
-  ...['integration/disk-state', 'integration/hostile-requests', 'server/replica/disk-space'],
-];
-const UNOPTIMIZED_SERVERS = join(ROOT, 'scripts/testing/unoptimized-servers.cjs');
 
 const settings = JSON.parse(readFileSync(join(ROOT, '.mocharc.json'), 'utf8'));
 
@@ -106,8 +85,6 @@ process.on('unhandledRejection', (error) => {
 // Chai's proxies detect misspelled assertions, as the type check does. They take most of an assertion's time.
 config.useProxy = false;
 
-if (process.version.startsWith('v20.')) for (const flag of NODE_20_FLAGS) setFlagsFromString(flag);
-
 const plugins = {};
 for (const path of settings.require)
   Object.assign(plugins, await import(pathToFileURL(join(ROOT, path))));
@@ -116,8 +93,6 @@ const environment = { ...process.env };
 for await (const [{ test, options }] of requests) {
   if (test === null) break;
   const [beganMs, cpuBefore] = [performance.now(), cpuSeconds()];
-  if (!OPTIMIZED.some((start) => test.name.startsWith(start)))
-    process.env.NODE_OPTIONS = `${environment.NODE_OPTIONS ?? ''} -r ${JSON.stringify(UNOPTIMIZED_SERVERS)}`;
   const result = await runFile(test, { ...options, rootHooks: plugins.mochaHooks });
   restoreEnvironment(environment);
   const wallSeconds = (performance.now() - beganMs) / 1000;

@@ -1,4 +1,4 @@
-/** Signals the end of a request. Node 20 is slow to create an AbortSignal, and gives each its own hidden class. */
+/** Signals the end of a request. Its listeners are plain calls, so an end creates no event and no exception. */
 
 /** The part of AbortSignal that a request needs. */
 export interface RequestSignal {

@@ -99,7 +99,7 @@ export async function sendFile(
       `the file has ${blob.size} bytes instead of ${target.file.bytes}: add it again`,
     );
   let mayHaveForeignStart: boolean | undefined;
-  for (let offset = 0; ; ) {
+  for (let offset = 0; ;) {
     const content = await bytesAt(blob, offset, size.bytes);
     const request = requestFor(user, target, { action: 'write', offset, content });
     const reply = await size.timed(ask(request)).catch((error: HearsayError) => {
@@ -124,7 +124,7 @@ export async function receiveFile(
   pace = new Pace(),
 ): Promise<Blob | 'missing' | 'unnamed'> {
   const { hash, bytes, type } = source.file;
-  for (let offset = new Blob(pieces).size; ; ) {
+  for (let offset = new Blob(pieces).size; ;) {
     const { outcome, content, length } = await pace.run(bytes - offset, async (wanted) => ({
       ...(await ask(requestFor(user, source, { offset, length: wanted }))),
       length: wanted,

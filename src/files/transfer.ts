@@ -105,7 +105,7 @@ const channelOf = (
 const patiently =
   (ask: Channel['ask'], signal: AbortSignal | undefined): Channel['ask'] =>
   async (request) => {
-    for (const untilMs = performance.now() + PATIENCE_MS; ; ) {
+    for (const untilMs = performance.now() + PATIENCE_MS; ;) {
       signal?.throwIfAborted();
       try {
         return await ask(request);

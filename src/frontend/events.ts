@@ -22,13 +22,7 @@ import type { ForcedAnswered } from '../wire/messages/forced.js';
 import type { ClientUpdateEvent, LinkId, WithCaller } from './state.js';
 
 export type ReplicaMessage =
-  | Acknowledged
-  | ForcedAnswered
-  | Answer
-  | Collected
-  | Declined
-  | Heartbeat
-  | Applied;
+  Acknowledged | ForcedAnswered | Answer | Collected | Declined | Heartbeat | Applied;
 
 export type FrontendEvent = {
   /** Monotonic milliseconds: only differences mean anything. */

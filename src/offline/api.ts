@@ -20,14 +20,11 @@ export interface Operations {
 
 /** One of these names, or a text whose value the compiler does not know. */
 export type ScopeName<Names, Given> =
-  | NoInfer<Names>
-  | (string extends Given ? Given : never)
-  | (Given & NoInfer<Names>);
+  NoInfer<Names> | (string extends Given ? Given : never) | (Given & NoInfer<Names>);
 
 /** Lets the compiler infer a store's scopes, even if the store's type is generic. */
 export type WithScopes<Names extends string> =
-  | Store<Operations & { readonly scopeName?: Names }>
-  | object;
+  Store<Operations & { readonly scopeName?: Names }> | object;
 
 type AnyOperations = {
   readonly queries: Readonly<Record<string, { readonly args: Args; readonly value: unknown }>>;
@@ -185,8 +182,7 @@ export interface LostUpdates {
 }
 
 export type Outcome<Result = unknown> =
-  | { readonly outcome: 'done'; readonly result: Result | null; readonly copies: number }
-  | Failure;
+  { readonly outcome: 'done'; readonly result: Result | null; readonly copies: number } | Failure;
 
 export interface StoreStatus<Known extends Operations = AnyOperations> {
   /** `unauthorized`: the store has no valid token, and keeps asking for one. */

@@ -3,8 +3,6 @@
  * computes the same digest. Every receiver runs the check. A client also runs it before sending, to inform its caller.
  */
 
-/// <reference lib="es2024.string" />
-
 import { isPlainObject } from '../base/any-realm.js';
 import { HearsayError } from '../base/errors.js';
 import { LIMITS } from '../base/limits.js';

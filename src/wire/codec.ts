@@ -46,7 +46,7 @@ export function encodeFrames(
   const messages =
     version === NEWEST_PROTOCOL ? all : all.filter(({ kind }) => MESSAGES[kind].since <= version);
   const frames: Uint8Array[] = [];
-  for (let from = 0; from < messages.length; ) {
+  for (let from = 0; from < messages.length;) {
     const { frame, count } = encodeFrame(messages, from, version);
     if (frame.length <= LIMITS.messageBytes) frames.push(frame);
     else frames.push(...encodeHalves(messages.slice(from, from + count), frame.length, version));

@@ -3,8 +3,6 @@
  * 32 bits are float64. Use `unpack` only on bytes that this program wrote; unpack.ts reads all other input.
  */
 
-/// <reference lib="es2024.string" />
-
 import { Packr } from 'msgpackr';
 import { isPlainObject } from '../base/any-realm.js';
 

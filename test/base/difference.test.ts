@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { applyDifference, type Difference, type Step } from '../../src/base/json/difference.js';
 import { findDifference, reusing } from '../../src/base/json/find-difference.js';
 import { isContainer } from '../../src/base/json/same-values.js';
@@ -75,9 +75,9 @@ const rowsOf = (count: number) =>
   }));
 
 describe('the difference between two JSON values', () => {
-  it('builds the new value exactly, needs each step, and uses no object twice', () => {
+  it('builds the new value exactly, needs each step, and uses no object twice', async () => {
     let differences = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(versions, ([base, next]) => {
         const expected = JSON.stringify(next);
         const difference = copyOf(findDifference(base, next));

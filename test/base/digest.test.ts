@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { digestOf, IN_JAVASCRIPT, RunningDigest } from '../../src/base/digest.js';
 
 const bytesOf = (text: string): Uint8Array => new TextEncoder().encode(text);
@@ -35,8 +35,8 @@ describe('digest', () => {
     }
   });
 
-  it('runs over pieces as over the whole', () => {
-    fc.assert(
+  it('runs over pieces as over the whole', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.uint8Array({ maxLength: 100 })), (pieces) => {
         const running = new RunningDigest();
         for (const piece of pieces) running.update(piece);

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import {
   compareNames,
   isMemberId,
@@ -56,11 +56,11 @@ describe('ids', () => {
     }
   });
 
-  it('builds ids whose parts can be read again', () => {
+  it('builds ids whose parts can be read again', async () => {
     const parts = (letters: string, minLength: number, maxLength: number) =>
       fc.string({ unit: fc.constantFrom(...letters.split('')), minLength, maxLength });
     const tail = parts('abcxyz0189', 2, 16);
-    fc.assert(
+    await fc.assert(
       fc.property(parts('abz-09', 0, 31), tail, tail, (rest, nonce, start) => {
         const name = `r${rest}` as Name;
         const member = memberIdOf(name, nonce);

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { type Random, SeededRandom } from '../../src/base/random.js';
 
 const seeds = fc.integer({ min: 0, max: 2 ** 32 - 1 });
@@ -63,8 +63,8 @@ describe('SeededRandom', () => {
     expect(new SeededRandom(42).nonce(12)).to.equal('ybosys82sov8');
   });
 
-  it('is xoshiro128** seeded by splitmix32', () => {
-    fc.assert(
+  it('is xoshiro128** seeded by splitmix32', async () => {
+    await fc.assert(
       fc.property(seeds, (seed) => {
         const expected = reference(seed);
         for (const draw of draws(new SeededRandom(seed), 100)) {
@@ -118,8 +118,8 @@ describe('SeededRandom', () => {
   });
 
   describe('child', () => {
-    it('does not depend on what its parent drew, nor the parent on its children', () => {
-      fc.assert(
+    it('does not depend on what its parent drew, nor the parent on its children', async () => {
+      await fc.assert(
         fc.property(seeds, fc.string(), fc.nat({ max: 20 }), (seed, label, count) => {
           const parent = new SeededRandom(seed);
           const early = draws(parent.child(label), 5);

@@ -1,7 +1,7 @@
 /** Percentiles from buckets are as those from the sorted list, within the buckets' width. */
 
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { Latencies } from '../../bench/latencies.js';
 
 const latency = fc.double({ min: 0.001, max: 60_000, noNaN: true });
@@ -13,8 +13,8 @@ function exactPercentile(values: readonly number[], fraction: number): number {
 }
 
 describe('bench latencies', () => {
-  it('gives percentiles within half a per cent', () => {
-    fc.assert(
+  it('gives percentiles within half a per cent', async () => {
+    await fc.assert(
       fc.property(fc.array(latency, { minLength: 1, maxLength: 300 }), (values) => {
         const latencies = new Latencies();
         for (const value of values) latencies.add(value);
@@ -26,8 +26,8 @@ describe('bench latencies', () => {
     );
   });
 
-  it('adds up the counts of several processes', () => {
-    fc.assert(
+  it('adds up the counts of several processes', async () => {
+    await fc.assert(
       fc.property(fc.array(latency), fc.array(latency), (some, others) => {
         const [both, merged, second] = [new Latencies(), new Latencies(), new Latencies()];
         for (const value of [...some, ...others]) both.add(value);

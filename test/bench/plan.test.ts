@@ -1,7 +1,7 @@
 /** What is run, and how requests are dealt out. */
 
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { planRuns, share } from '../../bench/plan.js';
 
 describe('bench plan', () => {
@@ -25,8 +25,8 @@ describe('bench plan', () => {
     ]);
   });
 
-  it('deals out all, as evenly as can be', () => {
-    fc.assert(
+  it('deals out all, as evenly as can be', async () => {
+    await fc.assert(
       fc.property(fc.nat(1000), fc.integer({ min: 1, max: 8 }), (total, parts) => {
         const shares = share(total, parts);
         expect(shares).to.have.length(parts);

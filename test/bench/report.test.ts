@@ -10,7 +10,7 @@ const machine = {
   cores: 2,
   processor: 'a processor',
   memoryGiB: 24,
-  node: 'v20.19.0',
+  node: 'v26.15.1',
   date: '2026-11-21T03:00:00.000Z',
   loadAverage: 0.1,
   journalsInMemory: false,
@@ -27,7 +27,7 @@ const notesOf = (...runs: RunResult[]): string[] =>
 describe('bench report', () => {
   it('names machine, versions, date and seed', () => {
     const text = header({ machine, options }).join('\n');
-    for (const part of ['2 cores', '24 GiB', 'v20.19.0', '2026-11-21', 'seed 7', 'gossip log off'])
+    for (const part of ['2 cores', '24 GiB', 'v26.15.1', '2026-11-21', 'seed 7', 'gossip log off'])
       expect(text).to.contain(part);
     expect(text).not.to.contain('in memory');
   });

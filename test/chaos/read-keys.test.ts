@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { readsOf } from '../../lab/chaos/read-keys.js';
 
 describe('reading every key', () => {
@@ -16,11 +16,11 @@ describe('reading every key', () => {
     });
   });
 
-  it('covers every key once, and no scan is cut short', () => {
+  it('covers every key once, and no scan is cut short', async () => {
     const someKeys = fc.uniqueArray(
       fc.string({ unit: fc.constantFrom('a', 'b', '-'), maxLength: 6 }),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(someKeys, fc.integer({ min: 1, max: 5 }), (keys, most) => {
         const { scans, gets } = readsOf(keys, most);
         const shown = scans.map((prefix) => keys.filter((key) => key.startsWith(prefix)));

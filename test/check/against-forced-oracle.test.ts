@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { SeededRandom } from '../../src/base/random.js';
 import { checkHistory } from '../../lab/check/check-history.js';
 import type { History, HistoryOperation, HistoryOutcome } from '../../lab/check/history.js';
@@ -60,9 +60,9 @@ const isRejected = (history: History): boolean =>
   );
 
 /** How many spoilt histories no order explains, and how many of those were rejected. */
-function compare<State>(service: ModelService<State>, operations: number, lost: number) {
+async function compare<State>(service: ModelService<State>, operations: number, lost: number) {
   const counts = { wrong: 0, found: 0 };
-  fc.assert(
+  await fc.assert(
     fc.property(model(operations, lost), fc.nat(), (options, seed) => {
       const history = spoil(forcedModelHistory(service, options), seed);
       const isWrong = !isExplained(history, service);
@@ -79,7 +79,7 @@ function compare<State>(service: ModelService<State>, operations: number, lost: 
 describe('check: forced updates, against all orders that there are', function () {
   this.timeout(60_000);
 
-  const accepts = <State>(service: ModelService<State>): void =>
+  const accepts = <State>(service: ModelService<State>) =>
     fc.assert(
       fc.property(model(80, 20), (options) => {
         const history = forcedModelHistory(service, options);
@@ -88,24 +88,24 @@ describe('check: forced updates, against all orders that there are', function ()
       { numRuns: 150 },
     );
 
-  it('accepts what correct services show', () => {
-    accepts(kvModel('values', 2));
-    accepts(kvModel('stock', 2));
-    accepts(hungryModel(12));
+  it('accepts what correct services show', async () => {
+    await accepts(kvModel('values', 2));
+    await accepts(kvModel('stock', 2));
+    await accepts(hungryModel(12));
   });
 
   for (const kind of ['values', 'stock'] as const) {
     for (const lost of [10, 40]) {
-      it(`finds exactly the wrong results of one key (${kind}, ${lost} of 100 lost)`, () => {
-        const { wrong, found } = compare(kvModel(kind, 1), 14, lost);
+      it(`finds exactly the wrong results of one key (${kind}, ${lost} of 100 lost)`, async () => {
+        const { wrong, found } = await compare(kvModel(kind, 1), 14, lost);
         expect(found).to.equal(wrong);
         expect(wrong).to.be.above(30);
       });
     }
   }
 
-  it('finds most wrong results of hungry, and nothing else', () => {
-    const { wrong, found } = compare(hungryModel(8), 14, 20);
+  it('finds most wrong results of hungry, and nothing else', async () => {
+    const { wrong, found } = await compare(hungryModel(8), 14, 20);
     expect(found).to.be.at.least(wrong * 0.9);
     expect(wrong).to.be.above(100);
   });

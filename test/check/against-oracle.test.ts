@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { SeededRandom } from '../../src/base/random.js';
 import { checkHistory } from '../../lab/check/check-history.js';
 import type { History, HistoryOperation } from '../../lab/check/history.js';
@@ -79,8 +79,8 @@ const uncut = (history: History): History => ({
 describe('check: against the definitions', function () {
   this.timeout(60_000);
 
-  it('accepts what a correct store shows', () => {
-    fc.assert(
+  it('accepts what a correct store shows', async () => {
+    await fc.assert(
       fc.property(model(60), fc.constantFrom(0, 30), (options, forced) => {
         const { violations } = checkHistory(modelHistory({ ...options, forced }));
         expect(violations.map(({ words }) => words)).to.deep.equal([]);
@@ -90,9 +90,9 @@ describe('check: against the definitions', function () {
   });
 
   for (const percent of [10, 30, 100]) {
-    it(`finds what the definitions find when ${percent} of 100 answers are wrong`, () => {
+    it(`finds what the definitions find when ${percent} of 100 answers are wrong`, async () => {
       const found = { unwritten: 0, causal: 0, fresh: 0, durability: 0, circle: 0 };
-      fc.assert(
+      await fc.assert(
         fc.property(model(24), fc.nat(), (options, seed) => {
           const history = spoil(uncut(modelHistory(options)), seed, percent);
           const verdict = oracle(history);

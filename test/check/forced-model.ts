@@ -11,8 +11,7 @@ type Args = Readonly<Record<string, unknown>>;
 
 /** The result of a forced update. */
 export type ModelResult =
-  | { readonly kind: 'value'; readonly value: unknown }
-  | { readonly kind: 'refused' };
+  { readonly kind: 'value'; readonly value: unknown } | { readonly kind: 'refused' };
 
 export interface ModelRequest {
   readonly operation: string;

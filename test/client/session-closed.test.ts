@@ -4,7 +4,7 @@
  */
 
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { Origin } from '../../src/base/ids.js';
 import { VectorTimestamp } from '../../src/timestamp/vector-timestamp.js';
 import { sentQuery, sentUpdate, TestSession } from './support.js';
@@ -97,8 +97,8 @@ const move = fc.oneof(
 );
 
 describe('a session’s past, whatever leaves', () => {
-  it('never loses what is still there, in either of its forms', () => {
-    fc.assert(
+  it('never loses what is still there, in either of its forms', async () => {
+    await fc.assert(
       fc.property(fc.array(move, { maxLength: 30 }), (moves) => {
         const session = new TestSession();
         const gone = new Set<Origin>();

@@ -5,7 +5,7 @@
  */
 
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { SessionEffect } from '../../src/client/session/events.js';
 import type { ClientUpdate } from '../../src/wire/messages.js';
 import { TestSession } from './support.js';
@@ -70,8 +70,8 @@ const steps = fc.array(fc.oneof(called, asked, answeredLate, answeredLate, conne
 
 describe('a session, whatever happens', () => {
   for (const pipeline of [false, true]) {
-    it(`ends each call once and gives each update one body${pipeline ? ', pipelined' : ''}`, () => {
-      fc.assert(
+    it(`ends each call once and gives each update one body${pipeline ? ', pipelined' : ''}`, async () => {
+      await fc.assert(
         fc.property(steps, (steps) => {
           const session = new TestSession({ pipeline, hasOthers: true });
           const run = new Run(pipeline);

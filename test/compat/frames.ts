@@ -1,6 +1,6 @@
 /** Samples of every message, with the bytes that this build's codec writes for them. */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { encodeFrames } from '../../src/wire/codec.js';
 import type { Message } from '../../src/wire/messages.js';
 import { MESSAGES } from '../wire/arbitraries.js';
@@ -24,7 +24,11 @@ export const plainOf = (message: unknown): RecordedFrame['message'] =>
     }),
   ) as RecordedFrame['message'];
 
-export const sampleFrames = (): RecordedFrame[] =>
-  Object.values<fc.Arbitrary<Message>>(MESSAGES)
-    .flatMap((arbitrary) => fc.sample(arbitrary, { seed: 1, numRuns: SAMPLES_A_KIND }))
+export async function sampleFrames(): Promise<RecordedFrame[]> {
+  const samples = Object.values<fc.Arbitrary<Message>>(MESSAGES).map((arbitrary) =>
+    fc.sample(arbitrary, { seed: 1, numRuns: SAMPLES_A_KIND }),
+  );
+  return (await Promise.all(samples))
+    .flat()
     .map((message) => ({ message: plainOf(message), hex: hexOf(encodeFrames([message])) }));
+}

@@ -38,7 +38,7 @@ const installation = new Installation();
 try {
   const folder = installation.path('recorded');
   mkdirSync(folder);
-  writeFileSync(join(folder, FRAMES_FILE), gzipSync(JSON.stringify(sampleFrames())));
+  writeFileSync(join(folder, FRAMES_FILE), gzipSync(JSON.stringify(await sampleFrames())));
   for (const state of ['memory', 'disk'] as const)
     await recordFixtures(installation, folder, state);
   await recordSites(installation, folder);

@@ -1,10 +1,10 @@
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { isJson } from '../../src/engine/contract/returned-values.js';
 
 describe('isJson', () => {
-  it('holds for all that JSON can say', () => {
-    fc.assert(fc.property(fc.jsonValue(), (value) => isJson(value)));
+  it('holds for all that JSON can say', async () => {
+    await fc.assert(fc.property(fc.jsonValue(), (value) => isJson(value)));
   });
 
   it('fails for what would arrive as something else, or not at all', () => {

@@ -1,7 +1,7 @@
 /** Declared datetimes sort and filter by their instant, and keep their spelling. */
 
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { z } from 'zod';
 import type { SessionId } from '../../src/base/ids.js';
 import { Engine } from '../../src/engine/engine.js';
@@ -229,7 +229,7 @@ describe('a declared datetime', () => {
       expect(withKey(at)).to.not.throw();
   });
 
-  it('has the order of its instant in any year, zone and precision', () => {
+  it('has the order of its instant in any year, zone and precision', async () => {
     const DAY_MS = 86_400_000;
     const spelt = (ms: number, minutes: number, zeros: number): string => {
       const local = new Date(ms + minutes * 60_000).toISOString().slice(0, -1);
@@ -257,7 +257,7 @@ describe('a declared datetime', () => {
         expect(signOf(spelt(ms + a, ...one), spelt(ms + b, ...other))).to.equal(Math.sign(a - b));
       },
     );
-    fc.assert(property, { seed: 1, numRuns: 3000 });
+    await fc.assert(property, { seed: 1, numRuns: 3000 });
     expect(signOf('9999-12-31T23:59:59-05:00', '9999-12-31T23:59:59Z')).to.equal(1);
     expect(signOf('0000-01-01T00:00:00+05:00', '0000-01-01T00:00:00Z')).to.equal(-1);
     expect(signOf('2026-02-30T00:00:00Z', '2026-02-30T00:00:00.0Z')).to.equal(1);

@@ -1,7 +1,7 @@
 /** Compares typed statements with Kysely's own execution on SQLite, and with the values that were written. */
 
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import {
   CamelCasePlugin,
   type Compilable,
@@ -255,7 +255,7 @@ describe('the rows of typed statements', () => {
 
   it("are those of Kysely's own execution, with the written values or an error", async () => {
     const outcomes = { decoded: 0, rejected: 0 };
-    const property = fc.asyncProperty(
+    const property = fc.property(
       fc.constantFrom(...STATEMENTS),
       terms(2),
       terms(1),

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { Database, SqlRow, SqlValue } from '../../src/platform/ports/database.js';
 import { hashOfState } from '../../src/engine/sql/state-hash.js';
 
@@ -52,9 +52,9 @@ describe('state hash', () => {
     expect(hashOf([rowOf(-0)])).to.equal(hashOf([rowOf(0)]));
   });
 
-  it('does not depend on where chunks of bytes end', () => {
+  it('does not depend on where chunks of bytes end', async () => {
     const text = fc.integer({ min: 0, max: 70_000 }).map((length) => 'é'.repeat(length));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(text, { minLength: 1, maxLength: 6 }), fc.nat(), (texts, at) => {
         const rowsOf = (values: readonly string[]) => values.map((value) => rowOf(value, 1));
         const rows = rowsOf(texts);

@@ -2,7 +2,7 @@
 
 import { join } from 'node:path';
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { until } from '../../lab/processes/until.js';
 import type { FileReference } from '../../src/index.js';
 import { runCommand } from '../tools/cli/run-command.js';
@@ -169,7 +169,7 @@ async function live(seed: number): Promise<Record<string, number>> {
     return device.store.update('attach', { ...row, team: to });
   }
 
-  const steps = stepsOf(seed);
+  const steps = await stepsOf(seed);
   const backup = join(newFolder(), 'backup');
   for (const each of steps.slice(0, 25)) await step(each);
   expect(await runCommand('backup', backup, '--frontend', site.url)).to.include({ status: 0 });

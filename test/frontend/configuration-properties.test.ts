@@ -5,7 +5,7 @@
  */
 
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { FrontendEffect } from '../../src/frontend/events.js';
 import { replies, sends, TestFrontend } from './support.js';
 
@@ -110,8 +110,8 @@ class Run {
 }
 
 describe('an update during any membership changes', () => {
-  it('gets one reply, with copies of one epoch, and fails only at its deadline', () => {
-    fc.assert(
+  it('gets one reply, with copies of one epoch, and fails only at its deadline', async () => {
+    await fc.assert(
       fc.property(fc.array(action, { maxLength: 30, size: 'max' }), (actions) => {
         const run = new Run();
         for (const each of actions) run.act(each);

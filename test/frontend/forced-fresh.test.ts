@@ -1,7 +1,7 @@
 /** What a fresh answer must reflect of the forced logs (rule B11): tips, not timestamps. */
 
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { MemberId } from '../../src/base/ids.js';
 import { mergeOf, reflects } from '../../src/frontend/queries/target.js';
 import { FORCED_ORIGIN } from '../../src/log/forced-log.js';
@@ -127,8 +127,8 @@ const aTimestamp: fc.Arbitrary<VectorTimestamp> = fc
 const aTarget = fc.record({ timestamp: aTimestamp, tip: aTip });
 
 describe('the target of a collection', () => {
-  it('covers all that each member told, in any order, and names no place in the order', () => {
-    fc.assert(
+  it('covers all that each member told, in any order, and names no place in the order', async () => {
+    await fc.assert(
       fc.property(fc.array(aTarget, { minLength: 1, maxLength: 4 }), (told) => {
         const { timestamp, tip: greatest } = mergeOf(told);
         expect(timestamp.get(FORCED_ORIGIN)).to.equal(0);
@@ -146,8 +146,8 @@ describe('the target of a collection', () => {
     );
   });
 
-  it('is reflected by whoever covers it and has executed its tip, or a later view', () => {
-    fc.assert(
+  it('is reflected by whoever covers it and has executed its tip, or a later view', async () => {
+    await fc.assert(
       fc.property(aTarget, aTimestamp, aBallot, (told, valueTimestamp, executedView) => {
         const target = mergeOf([told]);
         const answer = { valueTimestamp, executedView } as Answer;

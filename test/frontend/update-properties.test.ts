@@ -1,7 +1,7 @@
 /** What holds of an update at the front end whatever replicas do: one reply, true copies, true certainty. */
 
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { FrontendEffect } from '../../src/frontend/events.js';
 import { TestFrontend, replies, sends } from './support.js';
 
@@ -20,8 +20,8 @@ const action = fc.record({
 });
 
 describe('an update at the front end, whatever happens', () => {
-  it('is replied to once; copies were acknowledged; "certainly not" means all refused', () => {
-    fc.assert(
+  it('is replied to once; copies were acknowledged; "certainly not" means all refused', async () => {
+    await fc.assert(
       fc.property(
         fc.array(action, { maxLength: 25, size: 'max' }),
         fc.constantFrom(1, 2),

@@ -1,6 +1,6 @@
 /** Input that began as something right: changed, cut, doubled and mixed, as bytes or as text. */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 
 /** Numbers that stand at borders, as bytes. */
 const BORDERS = [0, 1, 0x7f, 0x80, 0xc0, 0xc1, 0xd4, 0xdd, 0xdf, 0xff];

@@ -7,8 +7,8 @@ import { spawnSync } from 'node:child_process';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { parseArgs } from 'node:util';
-import fc from 'fast-check';
+import { inspect, parseArgs } from 'node:util';
+import * as fc from 'fast-check';
 import { assert } from '../../src/base/assert.js';
 import { HearsayError } from '../../src/base/errors.js';
 import { show } from '../../src/base/text/phrases.js';
@@ -36,17 +36,15 @@ function numberIn(flag: string, text: string): number {
 async function fuzzTarget(name: string, seed: number, durationMs: number): Promise<boolean> {
   const target = TARGETS[name];
   assert(target !== undefined, `${name} is a target`);
-  const details = await fc.check(target.property, {
-    seed,
-    numRuns: Number.MAX_SAFE_INTEGER,
-    plugins: [fc.interruptAfterTimeLimit(durationMs)],
-  });
-  say(`${name}: ${details.numRuns} inputs, seed ${seed}`);
-  if (!details.failed || details.counterexample === null) return true;
-  say(fc.defaultReportMessage(details) ?? '');
-  const { errorInstance: error } = details;
-  say(error instanceof Error ? (error.stack ?? error.message) : String(error));
-  return false;
+  const plugins = [fc.interruptAfterTimeLimit(durationMs)];
+  try {
+    await fc.assert(target.property, { seed, numRuns: Number.MAX_SAFE_INTEGER, plugins });
+    say(`${name}: passed, seed ${seed}`);
+    return true;
+  } catch (error) {
+    say(`${name}: ${inspect(error)}`);
+    return false;
+  }
 }
 
 /** Runs every test file that has a property. Returns whether all passed. */

@@ -5,7 +5,7 @@
  */
 
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { FatalError, HearsayError } from '../../src/base/errors.js';
 import { SeededRandom } from '../../src/base/random.js';
 import { runLines } from '../../src/tools/lines/line-mode.js';
@@ -33,7 +33,7 @@ import { aMessage } from '../wire/arbitraries.js';
 import { damagedBytes, damagedText } from './damaged.js';
 
 export interface Target {
-  readonly property: fc.IAsyncProperty<unknown>;
+  readonly property: fc.Property<unknown>;
   /** Inputs that the tests try each time: about half a second. */
   readonly runs: number;
 }
@@ -59,7 +59,7 @@ const targetOf = <Input>(
   runs: number,
   input: fc.Arbitrary<Input>,
   check: (input: Input) => Promise<void>,
-): Target => ({ runs, property: fc.asyncProperty(input, check) });
+): Target => ({ runs, property: fc.property(input, check) });
 
 const frames = targetOf(
   800,

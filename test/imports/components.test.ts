@@ -1,17 +1,17 @@
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { componentsOf, graphOf, NO_EDGE } from '../../src/imports/rows/components.js';
 
 const WIDTH = 2;
 
 describe('the components of a graph', () => {
-  it('group the nodes that reach each other, after the nodes that they reach', () => {
+  it('group the nodes that reach each other, after the nodes that they reach', async () => {
     const graphs = fc.integer({ min: 1, max: 12 }).chain((count) => {
       const length = count * WIDTH;
       const target = fc.oneof(fc.constant(NO_EDGE), fc.nat(count - 1));
       return fc.array(target, { minLength: length, maxLength: length });
     });
-    fc.assert(
+    await fc.assert(
       fc.property(graphs, (edges) => {
         const nodes = Array.from({ length: edges.length / WIDTH }, (_, node) => node);
         const reached = nodes.map((start) => {

@@ -1,7 +1,7 @@
 /** Text in cells of CSV files: what is written is read again as it was, and no spreadsheet runs it. */
 
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { Source } from '../../src/platform/ports/source.js';
 import { CsvTable } from '../../src/imports/cells/table.js';
 import { csvLine } from '../../src/imports/cells/text.js';
@@ -47,14 +47,14 @@ function imported(rows: readonly (readonly [string, string])[]): string[][] {
 describe('text in a CSV file', () => {
   const name = { file: 'table.csv', label: 'here' };
 
-  it("reaches a service's own seed unchanged, and differs from NULL", () => {
+  it("reaches a service's own seed unchanged, and differs from NULL", async () => {
     const value = fc.oneof(text, fc.constantFrom(null, '', `-${'"\\🍵'.repeat(200)}`));
     const tables = fc
       .integer({ min: 1, max: 3 })
       .chain((width) =>
         fc.array(fc.array(value, { minLength: width, maxLength: width }), { minLength: 1 }),
       );
-    fc.assert(
+    await fc.assert(
       fc.property(tables, (rows) => {
         const written = [['a', 'b', 'c'].slice(0, rows[0]?.length), ...rows];
         const file = Buffer.from(written.map((row) => csvLine(row)).join(''));
@@ -101,7 +101,7 @@ describe('text in a CSV file', () => {
     expect(imported([['long', long]])).to.deep.equal([['long', long]]);
   });
 
-  it('is read by an import as it was', () => {
+  it('is read by an import as it was', async () => {
     const rows = fc.array(
       fc.tuple(
         text.map((name) => `n${name}`),
@@ -109,7 +109,7 @@ describe('text in a CSV file', () => {
       ),
       { maxLength: 6 },
     );
-    fc.assert(
+    await fc.assert(
       fc.property(rows, (given) => {
         expect(imported(given)).to.deep.equal(given);
       }),

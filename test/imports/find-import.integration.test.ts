@@ -139,7 +139,7 @@ describe('finding the files of an import', () => {
   describe('a zip that cannot be read', () => {
     const whole = zip({ 'ratings.csv': RATINGS.repeat(100) });
     /** Offset of a field in the entry of the directory, which ends the zip. */
-    const directory = whole.lastIndexOf('PK\u0001\u0002', undefined, 'latin1');
+    const directory = whole.lastIndexOf('PK\u0001\u0002', 'latin1');
     const changed = (change: (bytes: Buffer) => void): Buffer => {
       const bytes = Buffer.from(whole);
       change(bytes);

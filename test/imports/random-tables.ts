@@ -1,6 +1,6 @@
 /** Draws a service with random tables, and the rows of two tenants, from a seed. */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { z } from 'zod';
 import { defineService, type Service } from '../../src/index.js';
 
@@ -143,11 +143,11 @@ const board = { tenant: z.string(), board: z.int() };
 const boardRow = fc.record<Row>({ tenant: TENANT[1], board: fc.nat(9) });
 
 /** The later build retires an enum value, and declares a reference that stored rows break. */
-export function randomTables(
+export async function randomTables(
   seed: number,
   isLater = false,
-): { service: Service; rows: Record<string, Row[]> } {
-  const drawn = fc.sample(table, { seed, numRuns: TABLES, unbiased: true });
+): Promise<{ service: Service; rows: Record<string, Row[]> }> {
+  const drawn = await fc.sample(fc.noBias(table), { seed, numRuns: TABLES });
   const service = defineService({
     name: 'random',
     tables: {
@@ -175,7 +175,7 @@ export function randomTables(
     },
   });
   const rows = drawn.map((each) => JSON.parse(JSON.stringify(each.rows)) as Row[]);
-  const [boards = []] = fc.sample(
+  const [boards = []] = await fc.sample(
     fc.uniqueArray(boardRow, {
       selector: (row) => JSON.stringify(row),
       minLength: 6,

@@ -39,12 +39,12 @@ describe('an import of an export', () => {
 
   for (let seed = FIRST_SEED; seed < FIRST_SEED + SEEDS; seed++) {
     it(`gives a tenant equal rows in each format, for the tables of seed ${seed}`, async () => {
-      const { service, rows } = randomTables(seed);
+      const { service, rows } = await randomTables(seed);
       const pathOf = (ending: string): string => join(folder, `${seed}.${ending}`);
       for (const isLater of [false, true])
         writeFileSync(
           pathOf(`${isLater}.mjs`),
-          `import { randomTables } from '${GENERATOR}'; export default randomTables(${seed}, ${isLater}).service;`,
+          `import { randomTables } from '${GENERATOR}'; export default (await randomTables(${seed}, ${isLater})).service;`,
         );
       const stateOf = (client: Client, where = '') =>
         Promise.all(
@@ -78,7 +78,7 @@ describe('an import of an export', () => {
         // The lines of JSON have the values that `db.put` has got.
         const isExport = format !== 'jsonl';
         const copy = await inCluster(
-          randomTables(seed, isExport).service,
+          (await randomTables(seed, isExport)).service,
           async (client, frontends) => {
             await succeed(
               'import',

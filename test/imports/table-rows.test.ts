@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { HearsayError } from '../../src/base/errors.js';
 import type { IsHeader, RowOptions } from '../../src/platform/ports/source.js';
 import { tableRows } from '../../src/imports/formats/table-rows.js';
@@ -303,7 +303,7 @@ describe('rows of a table', () => {
     for (const text of ['', '\n\n', '\ufeff']) expectInvalid(() => read(text), 'line 1', 'header');
   });
 
-  it('reads back any table that was written by the rules, whatever chunks it comes in', () => {
+  it('reads back any table that was written by the rules, whatever chunks it comes in', async () => {
     const quoted = (field: string) => `"${field.replaceAll('"', '""')}"`;
     const table = fc
       .integer({ min: 1, max: 4 })
@@ -318,7 +318,7 @@ describe('rows of a table', () => {
       );
     const stated = { skipEmpty: false, quotes: 'double', header: 1 } as const;
     const ending = fc.constantFrom('\n', '\r\n', '\r');
-    fc.assert(
+    await fc.assert(
       fc.property(table, ending, fc.integer({ min: 1, max: 9 }), (rows, end, size) => {
         rows[0] = rows[0]?.map((field) => `h${field}`) ?? [];
         const text = rows.map((row) => row.map(quoted).join(',') + end).join('');

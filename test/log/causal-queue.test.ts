@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { Origin } from '../../src/base/ids.js';
 import { CausalQueue } from '../../src/log/causal-queue.js';
 import { TimestampBuilder, VectorTimestamp } from '../../src/timestamp/vector-timestamp.js';
@@ -64,8 +64,8 @@ class CountingBuilder extends TimestampBuilder {
 }
 
 describe('CausalQueue', () => {
-  it('hands out exactly what a search through all that waits hands out, in causal order', () => {
-    fc.assert(
+  it('hands out exactly what a search through all that waits hands out, in causal order', async () => {
+    await fc.assert(
       fc.property(aHistory(40), fc.array(aStep, { maxLength: 120 }), (history, steps) => {
         const done = new TimestampBuilder();
         const queue = new CausalQueue<Sequenced>(done);
@@ -115,8 +115,8 @@ describe('CausalQueue', () => {
     );
   });
 
-  it('hands out a whole history, however it arrives', () => {
-    fc.assert(
+  it('hands out a whole history, however it arrives', async () => {
+    await fc.assert(
       fc.property(
         aHistory(40).chain((history) =>
           fc

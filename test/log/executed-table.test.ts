@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { SessionId } from '../../src/base/ids.js';
 import { ExecutedTable } from '../../src/log/executed-table.js';
 import type { Stamp } from '../../src/timestamp/stamp.js';
@@ -27,8 +27,8 @@ function intervalsOf(numbers: ReadonlySet<number>): [number, number][] {
 }
 
 describe('ExecutedTable', () => {
-  it('is a set of update ids, in any order of execution, with repetitions', () => {
-    fc.assert(
+  it('is a set of update ids, in any order of execution, with repetitions', async () => {
+    await fc.assert(
       fc.property(fc.array(anUpdate, { maxLength: 80 }), (updates) => {
         const table = new ExecutedTable();
         const sets = new Map<SessionId, Set<number>>();
@@ -52,8 +52,8 @@ describe('ExecutedTable', () => {
     );
   });
 
-  it('comes back from a snapshot as it was, and shares nothing with it', () => {
-    fc.assert(
+  it('comes back from a snapshot as it was, and shares nothing with it', async () => {
+    await fc.assert(
       fc.property(fc.array(anUpdate), fc.array(anUpdate), (before, after) => {
         const table = new ExecutedTable();
         for (const [by, n] of before) table.add(by, n, stampOf(n));

@@ -1,7 +1,7 @@
 /** The forced log changes by whole transitions, and by none that takes back what was promised. */
 
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { InvariantError } from '../../src/base/assert.js';
 import type { MemberId } from '../../src/base/ids.js';
 import { type ForcedEntry, ForcedLog, type ForcedTransition } from '../../src/log/forced-log.js';
@@ -176,8 +176,8 @@ function drawTransition(log: ForcedLog, [kind, size, owner]: readonly number[]):
 const draws = fc.array(fc.tuple(fc.nat(), fc.nat(), fc.nat()), { maxLength: 40 });
 
 describe('transitions of a forced log', () => {
-  it('bring any prefix of them back from the disk as it was in memory', () => {
-    fc.assert(
+  it('bring any prefix of them back from the disk as it was in memory', async () => {
+    await fc.assert(
       fc.property(draws, fc.nat(), (drawn, cut) => {
         const memory = new ForcedLog();
         const transitions: ForcedTransition[] = [];
@@ -194,8 +194,8 @@ describe('transitions of a forced log', () => {
     );
   });
 
-  it('never take back a promise, a view, or a committed entry', () => {
-    fc.assert(
+  it('never take back a promise, a view, or a committed entry', async () => {
+    await fc.assert(
       fc.property(draws, (drawn) => {
         const log = new ForcedLog();
         for (const draw of drawn) {

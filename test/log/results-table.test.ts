@@ -1,7 +1,7 @@
 /** Results of forced updates: kept until the client has them, forgotten by the stamps of the log alone. */
 
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { bytesOf } from '../../src/base/bytes.js';
 import { LIMITS } from '../../src/base/limits.js';
 import {
@@ -286,8 +286,8 @@ describe('results of forced updates in a snapshot', () => {
     expect(new ResultsTable(TTL_MS, kept).kept()).to.deep.equal(kept);
   });
 
-  it('answer as those in memory, whatever comes later, and whether or not expired ones are in it', () => {
-    fc.assert(
+  it('answer as those in memory, whatever comes later, and whether or not expired ones are in it', async () => {
+    await fc.assert(
       fc.property(executions, executions, (before, after) => {
         const original = new Executor();
         for (const each of before) follow(original, each);

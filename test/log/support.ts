@@ -3,7 +3,7 @@
  * entries of the forced log.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { MemberId, Origin, SessionId } from '../../src/base/ids.js';
 import type { ForcedEntry } from '../../src/log/forced-log.js';
 import type { LogRecord, UpdateBody } from '../../src/log/record.js';

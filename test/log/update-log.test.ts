@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { InvariantError } from '../../src/base/assert.js';
 import type { Origin } from '../../src/base/ids.js';
 import type { LogRecord, UpdateId } from '../../src/log/record.js';
@@ -83,8 +83,8 @@ const aRange: fc.Arbitrary<MissingRange> = fc.record({
 const distinctRanges = fc.uniqueArray(aRange, { selector: ({ origin }) => origin });
 
 describe('UpdateLog', () => {
-  it('holds what was appended, in that order', () => {
-    fc.assert(
+  it('holds what was appended, in that order', async () => {
+    await fc.assert(
       fc.property(someSteps, (steps) => {
         const { log, list } = fill(steps);
         expect(log.length).to.equal(list.length);
@@ -108,8 +108,8 @@ describe('UpdateLog', () => {
     );
   });
 
-  it('finds updates by id and body, and all bodies under one number', () => {
-    fc.assert(
+  it('finds updates by id and body, and all bodies under one number', async () => {
+    await fc.assert(
       fc.property(someSteps, (steps) => {
         const { log, list } = fill(steps);
         for (let by = 0; by <= 3; by++) {
@@ -180,8 +180,8 @@ describe('UpdateLog', () => {
     expect(log.length).to.equal(1);
   });
 
-  it('finds the first record that somebody lacks', () => {
-    fc.assert(
+  it('finds the first record that somebody lacks', async () => {
+    await fc.assert(
       fc.property(someSteps, aKnowledge, (steps, known) => {
         const { log, list } = fill(steps);
         const first = list.findIndex(({ origin, seq }) => seq > known.get(origin));
@@ -190,8 +190,8 @@ describe('UpdateLog', () => {
     );
   });
 
-  it('finds the records of ranges, in log order, before an end, at most so many', () => {
-    fc.assert(
+  it('finds the records of ranges, in log order, before an end, at most so many', async () => {
+    await fc.assert(
       fc.property(
         someSteps,
         distinctRanges,
@@ -211,8 +211,8 @@ describe('UpdateLog', () => {
     );
   });
 
-  it('takes records in again from where it was collected, and has what is left', () => {
-    fc.assert(
+  it('takes records in again from where it was collected, and has what is left', async () => {
+    await fc.assert(
       fc.property(someSteps, fc.array(fc.nat(), { maxLength: 4 }), (steps, cuts) => {
         const { log, list } = fill(steps);
         for (const held of list.map((_, position) => log.heldAt(position))) held.executed = true;

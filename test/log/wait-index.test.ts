@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { Origin } from '../../src/base/ids.js';
 import { WaitIndex } from '../../src/log/wait-index.js';
 import { ORIGINS, originAt } from './support.js';
@@ -21,8 +21,8 @@ const aStep = fc.oneof(
 );
 
 describe('WaitIndex', () => {
-  it('does what a list does that is looked through each time', () => {
-    fc.assert(
+  it('does what a list does that is looked through each time', async () => {
+    await fc.assert(
       fc.property(fc.array(aStep, { maxLength: 200 }), (steps) => {
         const index = new WaitIndex<number>();
         let list: Waiter[] = [];
@@ -54,10 +54,10 @@ describe('WaitIndex', () => {
     );
   });
 
-  it('wakes in order after most have given up', () => {
+  it('wakes in order after most have given up', async () => {
     const counts = fc.array(fc.integer({ min: 1, max: 1000 }), { minLength: 20, maxLength: 60 });
-    fc.assert(
-      fc.property(counts, fc.infiniteStream(fc.nat()), (waiting, chance) => {
+    await fc.assert(
+      fc.property(counts, fc.iterator(fc.nat(), { minLength: 60 }), (waiting, chance) => {
         const index = new WaitIndex<number>();
         waiting.forEach((count, item) => index.park(item, originAt(0), count));
         const left = waiting.map((count, item) => ({ count, item }));

@@ -24,7 +24,7 @@ const EMPTY_RUN = 'this run proves nothing';
 /** The first seed that breaks a promise, or null when none does. Rejects when the simulator breaks down. */
 export async function simulate(simulation: Simulation): Promise<Finding | null> {
   const end = simulation.from + simulation.seeds;
-  for (let from = simulation.from; from < end; ) {
+  for (let from = simulation.from; from < end;) {
     const failed = await firstFailure({ ...simulation, from, seeds: end - from });
     if (failed === null) return null;
     const problem = failed.problems.find((text) => !text.startsWith(EMPTY_RUN));

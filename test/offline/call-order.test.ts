@@ -123,7 +123,7 @@ describe("a user's last call", function () {
         const put = (key: string, length: number) => ({ key, value: 'x'.repeat(length) });
         const lengthOf = async (key: string) =>
           String((await client.query('forced', { key }, { consistency: 'fresh' })).value).length;
-        for (let n = 0; await client.update('put', put(`${n}`, 30_000)).catch(() => null); ) n++;
+        for (let n = 0; await client.update('put', put(`${n}`, 30_000)).catch(() => null);) n++;
         const tab = await scene.open({ options: { optimistic: {} } });
         const store = tab.store as unknown as Store;
         await Promise.all([

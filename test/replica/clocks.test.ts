@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { aheadOfMedian, clockAheadMs } from '../../src/replica/gossip/retention/clocks.js';
 import { FormedCluster } from '../../lab/cores/formed-cluster.js';
 
@@ -12,10 +12,10 @@ describe('the median of the clocks', () => {
     expect(aheadOfMedian([1, 2, 3, 100])).to.equal(-2);
   });
 
-  it('names who is wrong while more than half of the clocks are right', () => {
+  it('names who is wrong while more than half of the clocks are right', async () => {
     const right = fc.integer({ min: -1000, max: 1000 });
     const wrong = fc.integer({ min: -1_000_000, max: 1_000_000 });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(right, { minLength: 3, maxLength: 5 }), wrong, wrong, (good, a, b) => {
         const clocks = [...good, a, b];
         for (const [at, own] of clocks.entries()) {

@@ -1,11 +1,11 @@
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { VirtualScheduler } from '../../lab/sim/hosts/virtual-scheduler.js';
 
 describe('VirtualScheduler', () => {
-  it('runs timers in the order of their due time, equal ones in the order of setting', () => {
+  it('runs timers in the order of their due time, equal ones in the order of setting', async () => {
     const timer = fc.record({ delayMs: fc.nat(20), cancel: fc.boolean() });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(timer, { maxLength: 300 }), (timers) => {
         const scheduler = new VirtualScheduler();
         const ran: number[] = [];

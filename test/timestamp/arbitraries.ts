@@ -1,6 +1,6 @@
 /** Timestamps for property tests: few origins and small counts, so that they often meet. */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { Origin } from '../../src/base/ids.js';
 import { VectorTimestamp } from '../../src/timestamp/vector-timestamp.js';
 

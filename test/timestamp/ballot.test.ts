@@ -1,7 +1,7 @@
 /** Ballots: the one order of views, which no two members can disagree on. */
 
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { MemberId } from '../../src/base/ids.js';
 import {
   type Ballot,
@@ -39,8 +39,8 @@ describe('ballots', () => {
     }
   });
 
-  it('are totally ordered: no two members can make the same one', () => {
-    fc.assert(
+  it('are totally ordered: no two members can make the same one', async () => {
+    await fc.assert(
       fc.property(aBallot, aBallot, aBallot, (a, b, c) => {
         const sign = Math.sign(compareBallots(a, b));
         expect(Math.sign(compareBallots(b, a))).to.equal(-sign + 0);
@@ -52,8 +52,8 @@ describe('ballots', () => {
     );
   });
 
-  it('the one before all views is later than none', () => {
-    fc.assert(
+  it('the one before all views is later than none', async () => {
+    await fc.assert(
       fc.property(aBallot, (ballot) => {
         expect(isLater(ZERO_BALLOT, ballot)).to.equal(false);
         expect(isLater(ballot, ZERO_BALLOT)).to.equal(ballot.n > 0);
@@ -61,8 +61,8 @@ describe('ballots', () => {
     );
   });
 
-  it('the later of two is one of them, and the first where they are the same', () => {
-    fc.assert(
+  it('the later of two is one of them, and the first where they are the same', async () => {
+    await fc.assert(
       fc.property(aBallot, aBallot, (a, b) => {
         expect(laterBallot(a, b)).to.equal(isLater(b, a) ? b : a);
         expect(isLater(a, laterBallot(a, b))).to.equal(false);

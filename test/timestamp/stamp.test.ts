@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { SessionId } from '../../src/base/ids.js';
 import {
   compareStamps,
@@ -35,8 +35,8 @@ const digests = fc.string({
 });
 
 describe('stamps', () => {
-  it('are totally ordered by physical, then logical part', () => {
-    fc.assert(
+  it('are totally ordered by physical, then logical part', async () => {
+    await fc.assert(
       fc.property(aStamp, aStamp, aStamp, (a, b, c) => {
         expect(Math.sign(compareStamps(a, b))).to.equal(-Math.sign(compareStamps(b, a)) + 0);
         if (a.physicalMs !== b.physicalMs) {
@@ -52,8 +52,8 @@ describe('stamps', () => {
     );
   });
 
-  it('rise with every step of a session, whatever its clock does', () => {
-    fc.assert(
+  it('rise with every step of a session, whatever its clock does', async () => {
+    await fc.assert(
       fc.property(aStamp, fc.array(aClock), (start, clock) => {
         let last = start;
         for (const wallMs of clock) {
@@ -103,8 +103,8 @@ describe('stamps', () => {
 describe('stampText', () => {
   const anUpdate = fc.tuple(aStamp, sessions, digests);
 
-  it('orders as stamp, then session, then digest do', () => {
-    fc.assert(
+  it('orders as stamp, then session, then digest do', async () => {
+    await fc.assert(
       fc.property(anUpdate, anUpdate, ([a, session, digest], [b, otherSession, otherDigest]) => {
         const [one, other] = [
           stampText(a, session, digest),
@@ -126,8 +126,8 @@ describe('stampText', () => {
     expect(stampText(ZERO_STAMP, a, low) < stampText(ZERO_STAMP, a, high)).to.equal(true);
   });
 
-  it('comes after the empty stamp of initial data', () => {
-    fc.assert(
+  it('comes after the empty stamp of initial data', async () => {
+    await fc.assert(
       fc.property(anUpdate, ([stamp, session, digest]) => {
         expect(stampText(stamp, session, digest) > '').to.equal(true);
       }),

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { InvariantError } from '../../src/base/assert.js';
 import type { Origin } from '../../src/base/ids.js';
 import { TimestampBuilder, VectorTimestamp } from '../../src/timestamp/vector-timestamp.js';
@@ -18,8 +18,8 @@ const greatest = (a: readonly number[], b: readonly number[]): number[] =>
 const aCount = fc.integer({ min: 1, max: 5 });
 
 describe('VectorTimestamp', () => {
-  it('is made of its entries above 0', () => {
-    fc.assert(
+  it('is made of its entries above 0', async () => {
+    await fc.assert(
       fc.property(entries, (list) => {
         const timestamp = VectorTimestamp.of(list);
         const positive = list.filter(([, count]) => count > 0);
@@ -32,13 +32,13 @@ describe('VectorTimestamp', () => {
     expect(VectorTimestamp.of([['!0' as never, 0]])).to.equal(VectorTimestamp.zero);
   });
 
-  it('behaves like a map at any length, also if an origin is given twice', () => {
+  it('behaves like a map at any length, also if an origin is given twice', async () => {
     const origins = Array.from({ length: 60 }, (_, start) => `rm-1.x7~${start}` as Origin);
     const aList = fc.array(fc.tuple(fc.constantFrom(...origins), aCount), {
       maxLength: 80,
       size: 'max',
     });
-    fc.assert(
+    await fc.assert(
       fc.property(aList, aList, (one, other) => {
         const [ours, theirs] = [new Map(one), new Map(other)];
         const timestamp = VectorTimestamp.of(one);
@@ -61,8 +61,8 @@ describe('VectorTimestamp', () => {
     }
   });
 
-  it('compares as the lists of counts do', () => {
-    fc.assert(
+  it('compares as the lists of counts do', async () => {
+    await fc.assert(
       fc.property(aTimestamp, aTimestamp, (a, b) => {
         const [below, above] = [covers(counts(b), counts(a)), covers(counts(a), counts(b))];
         expect(a.leq(b)).to.equal(below);
@@ -75,8 +75,8 @@ describe('VectorTimestamp', () => {
     );
   });
 
-  it('is partially ordered: reflexive, antisymmetric, transitive, with a least element', () => {
-    fc.assert(
+  it('is partially ordered: reflexive, antisymmetric, transitive, with a least element', async () => {
+    await fc.assert(
       fc.property(aTimestamp, aTimestamp, aTimestamp, (a, b, c) => {
         expect(a.leq(a)).to.equal(true);
         expect(VectorTimestamp.zero.leq(a)).to.equal(true);
@@ -118,8 +118,8 @@ describe('VectorTimestamp', () => {
   });
 
   describe('merge', () => {
-    it('is the least upper bound', () => {
-      fc.assert(
+    it('is the least upper bound', async () => {
+      await fc.assert(
         fc.property(aTimestamp, aTimestamp, aTimestamp, (a, b, other) => {
           const merged = a.merge(b);
           expect(counts(merged)).to.deep.equal(greatest(counts(a), counts(b)));
@@ -131,8 +131,8 @@ describe('VectorTimestamp', () => {
       );
     });
 
-    it('is commutative, associative and idempotent', () => {
-      fc.assert(
+    it('is commutative, associative and idempotent', async () => {
+      await fc.assert(
         fc.property(aTimestamp, aTimestamp, aTimestamp, (a, b, c) => {
           expect(a.merge(b).equals(b.merge(a))).to.equal(true);
           expect(
@@ -147,8 +147,8 @@ describe('VectorTimestamp', () => {
       );
     });
 
-    it('answers one of the two itself where it covers the other', () => {
-      fc.assert(
+    it('answers one of the two itself where it covers the other', async () => {
+      await fc.assert(
         fc.property(aTimestamp, aTimestamp, (a, b) => {
           const upper = a.merge(b);
           expect(upper.merge(a)).to.equal(upper);
@@ -159,8 +159,8 @@ describe('VectorTimestamp', () => {
     });
   });
 
-  it('sets one entry', () => {
-    fc.assert(
+  it('sets one entry', async () => {
+    await fc.assert(
       fc.property(aTimestamp, anOrigin, aCount, (timestamp, origin, count) => {
         const moved = timestamp.with(origin, count);
         const expected = ORIGINS.map((each) => (each === origin ? count : timestamp.get(each)));
@@ -169,8 +169,8 @@ describe('VectorTimestamp', () => {
     );
   });
 
-  it('names what is missing: the ranges cover exactly the gap', () => {
-    fc.assert(
+  it('names what is missing: the ranges cover exactly the gap', async () => {
+    await fc.assert(
       fc.property(aTimestamp, aTimestamp, (wanted, have) => {
         const ranges = wanted.missingFrom(have);
         expect(ranges.length === 0).to.equal(wanted.leq(have));
@@ -187,8 +187,8 @@ describe('VectorTimestamp', () => {
     );
   });
 
-  it('changes no argument and not itself', () => {
-    fc.assert(
+  it('changes no argument and not itself', async () => {
+    await fc.assert(
       fc.property(entries, entries, anOrigin, aCount, (one, other, origin, count) => {
         const [a, b] = [VectorTimestamp.of(one), VectorTimestamp.of(other)];
         const [listBefore, before] = [JSON.stringify(one), JSON.stringify([a, b])];
@@ -212,8 +212,8 @@ describe('TimestampBuilder', () => {
     fc.record({ kind: fc.constant('merge' as const), timestamp: aTimestamp }),
   );
 
-  it('moves as merging does, only forward, and never changes a value it handed out', () => {
-    fc.assert(
+  it('moves as merging does, only forward, and never changes a value it handed out', async () => {
+    await fc.assert(
       fc.property(aTimestamp, fc.array(aMove), (start, moves) => {
         const builder = new TimestampBuilder(start);
         let expected = start;
@@ -236,8 +236,8 @@ describe('TimestampBuilder', () => {
     );
   });
 
-  it('hands out the same object until an entry moves', () => {
-    fc.assert(
+  it('hands out the same object until an entry moves', async () => {
+    await fc.assert(
       fc.property(aTimestamp, aTimestamp, (start, other) => {
         const builder = new TimestampBuilder(start);
         expect(builder.value()).to.equal(start);

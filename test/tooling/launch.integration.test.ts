@@ -58,7 +58,7 @@ function freshProject(): ProjectCopy {
       'scripts/playground.mjs',
       'scripts/program.mjs',
     ],
-    ...['quick-main', 'code-cache', 'warm-up'].map((name) => `src/tools/cli/${name}.ts`),
+    ...['quick-main', 'code-cache'].map((name) => `src/tools/cli/${name}.ts`),
     ...['tsconfig.json', 'tsconfig.types.json', 'package.json', 'package-lock.json'],
   ]);
   project.write('src/main.ts', STAND_IN);
@@ -263,14 +263,14 @@ describe('launch.sh', () => {
       { env: { PATH: project.path('empty-bin') } },
     );
     expect({ status, stdout }).to.deep.equal({ status: 1, stdout: '' });
-    expect(stderr).to.include('Node.js 20.19 or newer is needed, and no node was found');
+    expect(stderr).to.include('Node.js 26 or newer is needed, and no node was found');
   });
 
   it('refuses an old Node.js', async () => {
     // The check reads process.versions, which a preloaded script can set.
     project.write(
       'old.cjs',
-      "Object.defineProperty(process, 'versions', { value: { node: '20.18.3' } });\n",
+      "Object.defineProperty(process, 'versions', { value: { node: '24.18.3' } });\n",
     );
     const { status, stderr } = await project.run(process.execPath, [
       ...[
@@ -282,7 +282,7 @@ describe('launch.sh', () => {
       project.path('scripts/prepare.mjs'),
     ]);
     expect(status).to.equal(1);
-    expect(stderr).to.include('Node.js 20.19 or newer is needed, this is 20.18.3');
+    expect(stderr).to.include('Node.js 26 or newer is needed, this is 24.18.3');
   });
 });
 

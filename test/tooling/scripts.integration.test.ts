@@ -148,7 +148,7 @@ describe('build and test scripts', () => {
   it('give properties the same inputs in each run of plain Mocha, unless a seed is given', async () => {
     project.write(
       'draw.js',
-      "import fc from 'fast-check'; console.log(fc.sample(fc.nat(), 20).join());",
+      "import * as fc from 'fast-check'; console.log((await fc.sample(fc.nat(), { numRuns: 20 })).join());",
     );
     const draw = async (env = {}): Promise<string | undefined> => {
       const { stdout } = await project.run(project.path('node_modules/.bin/mocha'), ['draw.js'], {

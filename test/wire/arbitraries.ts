@@ -3,7 +3,7 @@
  * may be absent are so now and then.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type {
   Message,
   MessageKind,

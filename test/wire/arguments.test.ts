@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { HearsayError } from '../../src/base/errors.js';
 import { LIMITS } from '../../src/base/limits.js';
 import { checkArguments } from '../../src/wire/arguments.js';
@@ -27,8 +27,8 @@ class Price {
 }
 
 describe('checkArguments', () => {
-  it('takes all JSON', () => {
-    fc.assert(
+  it('takes all JSON', async () => {
+    await fc.assert(
       fc.property(someArguments, (args) => {
         expect(codeFor(args)).to.equal(null);
       }),

@@ -1,7 +1,7 @@
 /** Frames that travel as differences from earlier frames (rule A37). */
 
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { HearsayError } from '../../src/base/errors.js';
 import { LIMITS } from '../../src/base/limits.js';
 import { LinkDeltas } from '../../src/platform/runtime/link-deltas.js';
@@ -28,11 +28,11 @@ function deltasOf(messages: readonly Message[]): Uint8Array[] {
 }
 
 describe('deltas', () => {
-  it('rebuild any bytes from any base', () => {
+  it('rebuild any bytes from any base', async () => {
     const pieces = fc.array(fc.uint8Array({ maxLength: 200, size: 'max' }), { minLength: 1 });
-    fc.assert(
-      fc.property(pieces, fc.array(fc.nat()), fc.array(fc.nat()), (all, ...orders) => {
-        const [base, bytes] = orders.map((order) =>
+    await fc.assert(
+      fc.property(pieces, fc.array(fc.nat()), fc.array(fc.nat()), (all, first, second) => {
+        const [base, bytes] = [first, second].map((order) =>
           Uint8Array.from(order.flatMap((at) => [...(all[at % all.length] ?? [])])),
         ) as [Uint8Array, Uint8Array];
         const delta: number[] = [];
@@ -57,10 +57,10 @@ describe('deltas', () => {
     expect(same).to.equal(other).and.to.be.below(100);
   });
 
-  it('never build a wrong frame after a loss, a repetition or a reordering', () => {
+  it('never build a wrong frame after a loss, a repetition or a reordering', async () => {
     const messages = [1, 2, 3, 4].map((serial) => report(1 + (serial >> 1), serial));
     const deltas = deltasOf(messages);
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(fc.nat(3)), (order) => {
         const reader = new DeltaReader();
         for (const at of order) {

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { digestOf } from '../../src/base/digest.js';
 import type { SessionId } from '../../src/base/ids.js';
 import type { Stamp } from '../../src/timestamp/stamp.js';
@@ -73,24 +73,24 @@ describe('bodyDigest', () => {
     expect(digest({ Z: 'text', 9: null, 10: [1, inner], '': 0 })).to.equal(digestOf(bytes));
   });
 
-  it('is the same for any order of keys', () => {
-    fc.assert(
+  it('is the same for any order of keys', async () => {
+    await fc.assert(
       fc.property(someArguments, (args) => {
         expect(digest(reversed(args))).to.equal(digest(args));
       }),
     );
   });
 
-  it('is the same after the arguments travelled', () => {
-    fc.assert(
+  it('is the same after the arguments travelled', async () => {
+    await fc.assert(
       fc.property(someArguments, (args) => {
         expect(digest(unpackStrictly(pack(args), 10_000))).to.equal(digest(args));
       }),
     );
   });
 
-  it('differs for arguments that differ in anything but the order of keys', () => {
-    fc.assert(
+  it('differs for arguments that differ in anything but the order of keys', async () => {
+    await fc.assert(
       fc.property(json, json, (a, b) => {
         const canonical = (value: unknown): string =>
           JSON.stringify(value, (_, inner: unknown) =>
@@ -112,8 +112,8 @@ describe('bodyDigest', () => {
     expect(digest({ a: [1, 2] })).not.to.equal(digest({ a: [2, 1] }));
   });
 
-  it('differs by operation, user, stamp and session', () => {
-    fc.assert(
+  it('differs by operation, user, stamp and session', async () => {
+    await fc.assert(
       fc.property(aStamp, fc.string(), (stamp, text) => {
         const all = [
           digest({}),
@@ -133,8 +133,8 @@ describe('bodyDigest', () => {
     );
   });
 
-  it('changes nothing in the arguments', () => {
-    fc.assert(
+  it('changes nothing in the arguments', async () => {
+    await fc.assert(
       fc.property(someArguments, (args) => {
         const before = JSON.stringify(args);
         digest(args);

@@ -1,6 +1,6 @@
 /** What messages, the journal and snapshots are made of, for property tests. */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { ERROR_CODES, type ErrorCode } from '../../src/base/errors.js';
 import type { MemberId, Name, SessionId } from '../../src/base/ids.js';
 import type { ForcedEntry, ForcedTransition } from '../../src/log/forced-log.js';

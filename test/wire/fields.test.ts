@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { InvariantError } from '../../src/base/assert.js';
 import { HearsayError } from '../../src/base/errors.js';
 import { LIMITS } from '../../src/base/limits.js';
@@ -179,9 +179,9 @@ describe('a list', () => {
 
 describe('the reader of each field accepts what its schema accepts', () => {
   for (const [what, [field, schema, taken]] of Object.entries(FIELDS)) {
-    it(what, () => {
+    it(what, async () => {
       expect([isRead(field, taken), isAllowed(schema, taken)]).to.deep.equal([true, true]);
-      fc.assert(
+      await fc.assert(
         fc.property(fc.oneof(raw, right), (value) => {
           expect(isRead(field, value)).to.equal(isAllowed(schema, value));
         }),
@@ -194,8 +194,8 @@ describe('the reader of each field accepts what its schema accepts', () => {
     string,
     Field<unknown>
   >)) {
-    it(`${what}, for the two that the frame has`, () => {
-      fc.assert(
+    it(`${what}, for the two that the frame has`, async () => {
+      await fc.assert(
         fc.property(raw, (value) => {
           const expected = isAllowed(schemaOf(what), value) && (value as number) < 2;
           expect(isRead(field, value)).to.equal(expected);
@@ -246,9 +246,9 @@ const WHOLES: Record<string, readonly [Field<unknown>, z.ZodType | null, fc.Arbi
 
 describe('the reader of each message agrees with its schema on mutated messages', () => {
   for (const [what, [body, schema, values]] of Object.entries(WHOLES)) {
-    it(what, () => {
+    it(what, async () => {
       const seen = { read: 0, refused: 0 };
-      fc.assert(
+      await fc.assert(
         fc.property(
           values,
           fc.array(fc.nat({ max: 20 }), { minLength: 1, maxLength: 3 }),
@@ -295,9 +295,9 @@ describe('the reader of each message agrees with its schema on mutated messages'
 
 describe('a generated codec matches its row (if not, run scripts/generate-codecs.mjs)', () => {
   for (const kind of Object.keys(UNROLLED) as MessageKind[]) {
-    it(kind, () => {
+    it(kind, async () => {
       const generated = UNROLLED[kind]?.(TABLE[kind] as never) as Field<unknown>;
-      fc.assert(
+      await fc.assert(
         fc.property(MESSAGES[kind], fc.constantFrom(3, 4), (message, version) => {
           const roundTrip = (codec: Field<unknown>): unknown => {
             const to = new FrameWriter(version);

@@ -1,6 +1,6 @@
 /** Hellos of every role for property tests. */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type {
   ClusterIdentity,
   Hello,

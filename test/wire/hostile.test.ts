@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { LIMITS } from '../../src/base/limits.js';
 import { VectorTimestamp } from '../../src/timestamp/vector-timestamp.js';
 import { decodeFrame, encodeFrames } from '../../src/wire/codec.js';
@@ -58,8 +58,8 @@ describe('hostile bytes', () => {
     expect(({} as Record<string, unknown>)['polluted']).to.equal(undefined);
   });
 
-  it('are rejected if they are random', () => {
-    fc.assert(
+  it('are rejected if they are random', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 300 }), (bytes) => {
         expect(outcomeOf(bytes)).to.be.oneOf(['INVALID', 'TOO_LARGE']);
       }),
@@ -67,8 +67,8 @@ describe('hostile bytes', () => {
     );
   });
 
-  it('are rejected if a frame is truncated or has a trailing byte', () => {
-    fc.assert(
+  it('are rejected if a frame is truncated or has a trailing byte', async () => {
+    await fc.assert(
       fc.property(fc.array(aMessage, { minLength: 1, maxLength: 3 }), (messages) => {
         const [frame = new Uint8Array()] = encodeFrames(messages);
         for (let length = 0; length < frame.length; length++) {
@@ -86,8 +86,8 @@ describe('hostile bytes', () => {
     expect(() => decodeFrame(text)).to.throw('malformed frame: it ends too early');
   });
 
-  it('decode or are rejected after any single bit flip', () => {
-    fc.assert(
+  it('decode or are rejected after any single bit flip', async () => {
+    await fc.assert(
       fc.property(fc.array(aMessage, { minLength: 1, maxLength: 2 }), (messages) => {
         const [frame = new Uint8Array()] = encodeFrames(messages);
         for (let bit = 0; bit < 8 * Math.min(frame.length, 400); bit++) {
@@ -101,9 +101,9 @@ describe('hostile bytes', () => {
     );
   });
 
-  it('decode or are rejected if they are arbitrary MessagePack', () => {
+  it('decode or are rejected if they are arbitrary MessagePack', async () => {
     const number = fc.oneof(fc.nat({ max: 60 }), json);
-    fc.assert(
+    await fc.assert(
       fc.property(number, fc.array(json, { maxLength: 13 }), json, (kind, fields, any) => {
         outcomeOf(frameOf(kind, fields));
         outcomeOf(frameOf(kind, any));

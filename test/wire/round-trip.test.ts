@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { HearsayError } from '../../src/base/errors.js';
 import { LIMITS } from '../../src/base/limits.js';
 import type { KeptResults } from '../../src/log/results-table.js';
@@ -33,8 +33,8 @@ const report = (requestId: number, bytes: number): StatusReport => ({
 
 describe('messages on the wire', () => {
   for (const kind of KINDS) {
-    it(`come back as they were: ${kind}`, () => {
-      fc.assert(
+    it(`come back as they were: ${kind}`, async () => {
+      await fc.assert(
         fc.property(MESSAGES[kind] as fc.Arbitrary<Message>, (message) => {
           expect(plain(roundTrip([message]))).to.deep.equal(plain([message]));
         }),
@@ -42,8 +42,8 @@ describe('messages on the wire', () => {
     });
   }
 
-  it('come back in order, many in one frame', () => {
-    fc.assert(
+  it('come back in order, many in one frame', async () => {
+    await fc.assert(
       fc.property(fc.array(aMessage, { maxLength: 30 }), (messages) => {
         expect(encodeFrames(messages)).to.have.length(messages.length === 0 ? 0 : 1);
         expect(plain(roundTrip(messages))).to.deep.equal(plain(messages));
@@ -51,8 +51,8 @@ describe('messages on the wire', () => {
     );
   });
 
-  it('share a timestamp: written once, and one object when read', () => {
-    fc.assert(
+  it('share a timestamp: written once, and one object when read', async () => {
+    await fc.assert(
       fc.property(aTimestamp, fc.integer({ min: 2, max: 20 }), (timestamp, count) => {
         const messages = Array.from({ length: count }, (_, serial): Message => {
           return { kind: 'gossip-acknowledged', serial, replicaTimestamp: timestamp };
@@ -129,8 +129,8 @@ const RECORDS_ALONE =
   '356a644869360292cb4278bcfe5680000000a373657482a36b6579a16ba576616c7565cb4012000000000000a23432';
 
 describe('groups of the journal', () => {
-  it('come back as they were', () => {
-    fc.assert(
+  it('come back as they were', async () => {
+    await fc.assert(
       fc.property(aGroup, (group) => {
         expect(plain(decodeGroup(encodeGroup(group)))).to.deep.equal(plain(group));
       }),
@@ -161,8 +161,8 @@ describe('groups of the journal', () => {
     );
   });
 
-  it('are refused when they are cut short or are something else', () => {
-    fc.assert(
+  it('are refused when they are cut short or are something else', async () => {
+    await fc.assert(
       fc.property(aGroup, fc.nat(), (group, at) => {
         const bytes = encodeGroup(group);
         expect(() => decodeGroup(bytes.subarray(0, at % bytes.length))).to.throw(HearsayError);
@@ -188,8 +188,8 @@ const readResults = (bytes: Uint8Array): KeptResults =>
   decodeResults(new FrameReader(bytes, bytes.length));
 
 describe('the results in a snapshot', () => {
-  it('come back as they were', () => {
-    fc.assert(
+  it('come back as they were', async () => {
+    await fc.assert(
       fc.property(keptResults, (kept) => {
         expect(plain(readResults(encodeResults(kept)))).to.deep.equal(plain(kept));
       }),

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { HearsayError } from '../../src/base/errors.js';
 import { LIMITS } from '../../src/base/limits.js';
 import { pack, unpack } from '../../src/wire/msgpack.js';
@@ -21,20 +21,20 @@ function refusal(bytes: Uint8Array): HearsayError {
 const textBytes = (text: string): number[] => [0xd9, Buffer.byteLength(text), ...Buffer.from(text)];
 
 describe('unpackStrictly', () => {
-  it('reads what msgpackr writes', () => {
-    fc.assert(
+  it('reads what msgpackr writes', async () => {
+    await fc.assert(
       fc.property(json, (value) => {
         expect(unpackStrictly(pack(value), 10_000)).to.deep.equal(value);
       }),
     );
   });
 
-  it('reads what msgpackr reads, of what it reads at all', () => {
+  it('reads what msgpackr reads, of what it reads at all', async () => {
     // A text that is no UTF-8 is the one thing in which msgpackr disagrees with itself.
     const ascii = fc.integer({ min: 0, max: 0x7f });
     const aByte = fc.oneof({ weight: 3, arbitrary: ascii }, fc.integer({ min: 0x80, max: 0xff }));
     let readable = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(aByte, { minLength: 1, maxLength: 12 }), (list) => {
         const bytes = Uint8Array.from(list);
         let value: unknown;
@@ -112,8 +112,8 @@ describe('unpackStrictly', () => {
     }
   });
 
-  it('makes U+FFFD of what is no UTF-8, the same at each replica on the way', () => {
-    fc.assert(
+  it('makes U+FFFD of what is no UTF-8, the same at each replica on the way', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 100 }), (bytes) => {
         const once = unpackStrictly(Uint8Array.from([0xd9, bytes.length, ...bytes]), 1);
         expect(once).to.equal(new TextDecoder('utf-8', { ignoreBOM: true }).decode(bytes));
@@ -148,8 +148,8 @@ describe('unpackStrictly', () => {
     }
   });
 
-  it('reads bytes, as a copy', () => {
-    fc.assert(
+  it('reads bytes, as a copy', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 300 }), (bytes) => {
         const packed = Uint8Array.from(pack([bytes]));
         const [read] = unpackStrictly(packed, 10) as [Uint8Array];
@@ -191,8 +191,8 @@ describe('unpackStrictly', () => {
     expect(read(0x82, 0xa1, 0x61, 1, 0xa1, 0x61, 2)).to.deep.equal({ a: 2 });
   });
 
-  it('refuses a value that ends early, and bytes after it', () => {
-    fc.assert(
+  it('refuses a value that ends early, and bytes after it', async () => {
+    await fc.assert(
       fc.property(
         json,
         fc.nat(),

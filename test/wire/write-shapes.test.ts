@@ -1,7 +1,7 @@
 /** Groups and distant links send the shape of recorded writes once, and never compare values (rule A37). */
 
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { bodyOfAll } from '../../src/log/record.js';
 import { decodeFrame, encodeFrames } from '../../src/wire/codec.js';
 import { DeltaReader, DeltaWriter } from '../../src/wire/delta-frames.js';
@@ -13,10 +13,10 @@ type Writes = string | undefined;
 
 const shapeOf = (table: string) => `[1,[0,"${table.repeat(50)}",[[]],{}]]\n`;
 const [SALE, PRICE] = [shapeOf('sales'), shapeOf('items')];
-const sample = <Value>(values: fc.Arbitrary<Value>) =>
-  fc.sample(values, { seed: 1, numRuns: 1 })[0] as Value;
-const update = sample(MESSAGES.update);
-const gossip = sample(MESSAGES.gossip.filter(({ records }) => records.length > 0));
+const sample = async <Value>(values: fc.Arbitrary<Value>) =>
+  (await fc.sample(values, { seed: 1, numRuns: 1 }))[0] as Value;
+const update = await sample(MESSAGES.update);
+const gossip = await sample(MESSAGES.gossip.filter(({ records }) => records.length > 0));
 const callOf = (at: number) => ({
   session: update.session,
   n: at + 1,
@@ -55,11 +55,11 @@ for (const [name, messageOf] of Object.entries(CARRIERS)) {
   }
 
   describe(`recorded writes in ${name}`, () => {
-    it('arrive unchanged, also with more shapes than a link remembers', () => {
+    it('arrive unchanged, also with more shapes than a link remembers', async () => {
       const shapes = ['größe', 'a'.repeat(20), 'b'.repeat(20), 'c'.repeat(50)].map(shapeOf);
       const writes = fc.constantFrom(undefined, '[1]', SALE, `${SALE}["tea"]`, ...shapes);
       const groups = fc.array(fc.array(writes, { minLength: 1, maxLength: 5 }));
-      fc.assert(
+      await fc.assert(
         fc.property(groups, (all) => void send(...all)),
         { numRuns: 30 },
       );

@@ -141,7 +141,7 @@ export class VirtualScheduler implements Scheduler {
   }
 
   #siftUp(from: number): void {
-    for (let index = from; index > 0; ) {
+    for (let index = from; index > 0;) {
       const parent = (index - 1) >> 1;
       if (!this.#swapIfBefore(index, parent)) return;
       index = parent;
@@ -149,7 +149,7 @@ export class VirtualScheduler implements Scheduler {
   }
 
   #siftDown(from: number): void {
-    for (let index = from; ; ) {
+    for (let index = from; ;) {
       const left = 2 * index + 1;
       const right = left + 1;
       const rightTimer = this.#heap[right];

@@ -106,7 +106,7 @@ class ItemPairs {
     let [baseEnd, nextEnd] = [base.length, next.length];
     while (baseEnd > 0 && nextEnd > 0 && isSameJson(base[baseEnd - 1], next[nextEnd - 1]))
       this.#pair(--baseEnd, --nextEnd);
-    for (let source = 0, at = 0; source < baseEnd && at < nextEnd; ) {
+    for (let source = 0, at = 0; source < baseEnd && at < nextEnd;) {
       if (isSameJson(base[source], next[at])) this.#pair(source++, at++);
       else if (isSameJson(base[source + 1], next[at])) source++;
       else if (isSameJson(base[source], next[at + 1])) at++;

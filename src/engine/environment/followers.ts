@@ -8,9 +8,7 @@ import { globalAt, type Method, replaceClass, replaceGlobal } from './replace-gl
 import { keptRandom, keptTimeMs } from './update-time.js';
 
 interface Zoned {
-  readonly timeZoneId?: string;
-  /** In the draft that Node.js 20 has behind a flag. */
-  readonly timeZone?: unknown;
+  readonly timeZoneId: string;
   toInstant(): unknown;
   toPlainDate(): unknown;
   toPlainDateTime(): unknown;
@@ -35,7 +33,7 @@ const temporalNow =
     if (timeMs === undefined || temporal === undefined) return real(zone);
     const now = realZonedNow?.(zone);
     const instant = temporal.Instant.fromEpochMilliseconds(timeMs);
-    return convert(instant.toZonedDateTimeISO(now?.timeZoneId ?? now?.timeZone));
+    return convert(instant.toZonedDateTimeISO(now?.timeZoneId));
   };
 
 /** A formatter that gets no date reads the real clock. */

@@ -1,5 +1,5 @@
 /**
- * Makes `**` and `Math.pow` return the same numbers on every version of Node.js. From Node.js 24 on, V8 calls the C++
+ * Makes `**` and `Math.pow` return the same numbers as in stored logs, on every system. V8 calls the C++
  * library's `pow`, which differs from V8's own in the last digit. A flag of V8 selects V8's own again.
  */
 
@@ -23,6 +23,6 @@ export function usePortablePowers(): void {
   setFlagsFromString('--no-use-std-math-pow');
   if (isPortable()) return;
   throw new FatalError(
-    'this version of Node.js computes ** differently from others, so replicas could diverge: use Node.js 24',
+    'this version of Node.js computes ** differently from others, so replicas could diverge: use Node.js 26',
   );
 }

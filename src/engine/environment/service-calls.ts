@@ -1,7 +1,7 @@
 /**
  * Knows which call of service code has started each promise, timer and socket, also through any number of callbacks.
  *
- * An async hook slows every promise of the process, and so does `AsyncLocalStorage` on Node.js 20. So the hook is on
+ * An async hook slows every promise of the process. So the hook is on
  * only from a call to the end of that turn, and while work of the service is unfinished.
  */
 

@@ -100,7 +100,7 @@ export class FailedUpdates {
   page(after: string): FailedUpdatesPage {
     const updates: FailedUpdate[] = [];
     let next = after;
-    for (let length = 0; length < PAGE_LENGTH; ) {
+    for (let length = 0; length < PAGE_LENGTH;) {
       const row = this.#rowAfter(next);
       if (row === undefined) return { updates, next: null };
       const { operation, args, user, stamp } = JSON.parse(row.body) as UpdateBody;

@@ -1,7 +1,5 @@
 /** The kinds of columns, and what storage, logs and devices must know of each kind. */
 
-/// <reference lib="es2024.string" />
-
 import type { SqlValue } from '../../platform/ports/database.js';
 
 export type ColumnKind = 'key' | 'value' | 'counter';

@@ -14,11 +14,7 @@ import type { SqlValue } from '../../platform/ports/database.js';
 
 /** A parameter that JSON lacks is logged with its type. */
 type LoggedParameter =
-  | string
-  | number
-  | boolean
-  | null
-  | readonly ['bytes' | 'bigint' | 'number', string];
+  string | number | boolean | null | readonly ['bytes' | 'bigint' | 'number', string];
 
 /** A statement that fails can keep some of its writes, as with `OR FAIL`. */
 export type LoggedStatement = [sql: string, params: readonly LoggedParameter[], hasFailed?: true];

@@ -14,7 +14,7 @@ export const hasSpareNames = (db: Database): boolean => spareNamesIn(db).size > 
 export function* spareFileHashes(db: Database): Generator<string[]> {
   const sql = `SELECT table_id AS id, row_key AS key, cells FROM ${SPARE_ROWS} WHERE (table_id, row_key) > (?, ?)
     ORDER BY table_id, row_key LIMIT ${PAGE_ROWS}`;
-  for (let after = hasSpareNames(db) ? ['', ''] : undefined; after !== undefined; ) {
+  for (let after = hasSpareNames(db) ? ['', ''] : undefined; after !== undefined;) {
     const rows = db.all<{ id: string; key: string; cells: string }>(sql, after);
     yield rows.flatMap(({ cells }) => [...cells.matchAll(HASH)].map(([, hash]) => hash as string));
     const last = rows[PAGE_ROWS - 1];

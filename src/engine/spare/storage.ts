@@ -119,7 +119,7 @@ export class SpareRows {
   *pages(): Generator<(readonly [RowKey, Cells])[]> {
     const sql = `SELECT row_key AS key, cells FROM ${SPARE_ROWS} WHERE table_id = +? AND row_key > +?
       ORDER BY row_key LIMIT ${PAGE_ROWS}`;
-    for (let after: string | undefined = ''; after !== undefined; ) {
+    for (let after: string | undefined = ''; after !== undefined;) {
       const rows: { key: string; cells: string }[] = this.#db.all(sql, [this.#table, after]);
       yield rows.map(({ key, cells }) => [JSON.parse(key) as RowKey, JSON.parse(cells) as Cells]);
       after = rows[PAGE_ROWS - 1]?.key;

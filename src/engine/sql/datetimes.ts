@@ -118,7 +118,7 @@ class Rewrite {
     for (const piece of datetimePartsIn(this.#groups, parts))
       if (this.#compilesWith([piece.end, piece.end, `${BY_INSTANT} `])) this.#marked.add(piece);
     // The result of a subquery may become a datetime only through a later mark.
-    for (let size = -1; size !== this.#marked.size; ) {
+    for (let size = -1; size !== this.#marked.size;) {
       size = this.#marked.size;
       this.#markDatetimes();
     }

@@ -239,7 +239,7 @@ class EqualTerms {
     const equalities = conditions
       .map((each) => split(each, ['=']))
       .filter(({ length }) => length === 2);
-    for (let size = -1; size !== this.#known.size; ) {
+    for (let size = -1; size !== this.#known.size;) {
       size = this.#known.size;
       for (const sides of equalities)
         if (sides.some((side) => this.has(side))) for (const side of sides) this.#add(side);

@@ -242,7 +242,7 @@ export interface StoredFile {
 export function* piecesOf(path: string, from: number, length: number): Generator<Uint8Array> {
   const file = openSync(path, 'r');
   try {
-    for (let done = 0; done < length; ) {
+    for (let done = 0; done < length;) {
       const piece = Buffer.allocUnsafeSlow(Math.min(PIECE_BYTES, length - done));
       const read = readSync(file, piece, 0, piece.length, from + done);
       if (read === 0) return;

@@ -57,8 +57,7 @@ export function* tableText(
     decoder ??= decoderFor(bytes, name, encoding);
     const isLast = bytes.length < PIECE_BYTES;
     try {
-      // Without `stream`, Node 20 decodes windows-1252 as Latin-1.
-      held += decoder.decode(bytes, { stream: true }) + (isLast ? decoder.decode() : '');
+      held += decoder.decode(bytes, { stream: !isLast });
     } catch {
       // The piece may begin inside a character.
       const [before] = new TextDecoder(decoder.encoding)

@@ -53,7 +53,7 @@ export class ClusterRows {
     const texts = candidates.map(({ values }) => JSON.stringify(values.slice(0, columns.length)));
     const terms = columns.map((name, at) => `own."${name}" = sought.value ->> ${at}`).join(' AND ');
     const selected = ['sought.key', ...wanted.map((name, at) => `own."${name}" AS c${at}`)].join();
-    for (let first = 0; first < texts.length; ) {
+    for (let first = 0; first < texts.length;) {
       const part = partFrom(texts, first);
       const { rows, truncated } = await this.#destination.select(
         `SELECT ${selected} FROM json_each('[${part.join().replaceAll("'", "''")}]') sought

@@ -45,7 +45,7 @@ export function readAt(file: number, position: number, length: number): Uint8Arr
 
 /** Writes all bytes. A nearly full disk accepts a part without an error. */
 export function writeAt(file: number, position: number, bytes: Uint8Array): void {
-  for (let done = 0; done < bytes.length; ) {
+  for (let done = 0; done < bytes.length;) {
     const rest = bytes.subarray(done, done + CALL_BYTES);
     done += writeSync(file, rest, 0, rest.length, position + done);
   }

@@ -34,7 +34,7 @@ export async function readAroundBadSectors(
 
 async function fill(file: FileHandle, bytes: Buffer): Promise<ReadableBytes> {
   let [hasBadSector, isBySector] = [false, false];
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const restOfSector = SECTOR_BYTES - (at % SECTOR_BYTES);
     const length = Math.min(isBySector ? restOfSector : CALL_BYTES, bytes.length - at);
     try {

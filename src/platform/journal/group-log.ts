@@ -62,7 +62,7 @@ export class GroupLog {
   /** Each batch deletes groups and records that atomically, so a crash can only bring groups back. */
   async trim(throughGroup: number): Promise<void> {
     const first = this.#trimmed + 1;
-    for (let number = first; number <= throughGroup; ) {
+    for (let number = first; number <= throughGroup;) {
       const batch = this.#level.batch();
       const end = Math.min(throughGroup, number + GROUPS_A_BATCH - 1);
       for (; number <= end; number++) batch.del(groupKey('group', number));

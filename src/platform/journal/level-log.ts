@@ -18,7 +18,7 @@ export interface LogContent {
 export function readLog(log: Buffer): LogContent {
   const records: Buffer[] = [];
   let fragments: Buffer[] = [];
-  for (let at = 0; at + HEADER_BYTES <= log.length; ) {
+  for (let at = 0; at + HEADER_BYTES <= log.length;) {
     const room = BLOCK_BYTES - (at % BLOCK_BYTES);
     if (room < HEADER_BYTES) {
       at += room;

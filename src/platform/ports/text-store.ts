@@ -2,8 +2,7 @@
 
 /** Stores a text under a key, or deletes all keys with a prefix. */
 export type TextChange =
-  | { readonly key: string; readonly text: string }
-  | { readonly deleted: string };
+  { readonly key: string; readonly text: string } | { readonly deleted: string };
 
 export interface TextRead {
   readonly prefix: string;

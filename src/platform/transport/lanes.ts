@@ -159,7 +159,7 @@ export class Lanes {
     const lane = this.#longFor;
     this.#longFor = null;
     if (lane !== null) return lane.take(message);
-    for (let at = 0; at < message.length && this.#init.cable.isOpen; ) {
+    for (let at = 0; at < message.length && this.#init.cable.isOpen;) {
       const piece = pieceAt(message, at);
       const problem = piece === null ? 'a piece ends too early' : this.#takePiece(piece);
       if (piece === null || problem !== null) {

@@ -54,7 +54,7 @@ export class FileStream {
     const ahead: { readonly id: string; readonly piece: Promise<Piece> }[] = [];
     const next = async (id: string): Promise<Piece> => {
       for (;;) {
-        for (let read; ahead.length < READ_AHEAD && (read = reads.next().value); ) ahead.push(read);
+        for (let read; ahead.length < READ_AHEAD && (read = reads.next().value);) ahead.push(read);
         const first = ahead.shift();
         if (first === undefined || first.id === id) return first?.piece ?? null;
       }
@@ -85,7 +85,7 @@ export class FileStream {
 
   *#reads(ids: readonly string[]): Generator<{ id: string; piece: Promise<Piece> }, undefined> {
     for (const id of ids)
-      for (let offset = 0; !this.#abandoned.has(id); ) {
+      for (let offset = 0; !this.#abandoned.has(id);) {
         yield { id, piece: readPiece(this.#ask, id, offset).catch(asValue) };
         offset += LIMITS.filePieceBytes;
         if (offset >= sizeIn(id)) break;

@@ -25,7 +25,7 @@ export const listNotes = async (ask: Ask): Promise<NoteLists> => ({
 /** Reads what `FileStream` has written. It skips the files that failed halfway. */
 export function* filesOfSection(section: ByteSource, lacking: readonly LackingFile[] = []): Files {
   const skipped = new Set(lacking.map(({ id }) => id));
-  for (let at = 0; at < section.length; ) {
+  for (let at = 0; at < section.length;) {
     const [id = ''] = Buffer.from(section.subarray(at, at + 128))
       .toString('latin1')
       .split('\n');

@@ -127,7 +127,7 @@ export class FileFolder {
     id: string,
     pieceAt: (offset: number) => Promise<Uint8Array | null>,
   ): Promise<boolean> {
-    for (let offset = this.received(id); offset < sizeIn(id); ) {
+    for (let offset = this.received(id); offset < sizeIn(id);) {
       const piece = await pieceAt(offset);
       if (piece === null || piece.length === 0) return false;
       offset = await this.append(id, offset, piece);

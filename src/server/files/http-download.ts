@@ -152,7 +152,7 @@ async function* relayed(
   const ask: Ask = (piece) => files.askFor(request, piece);
   const running = end - start === bytes ? createHash('sha256') : null;
   const ahead: Promise<Uint8Array | null>[] = [Promise.resolve(first)];
-  for (let offset = start + first.length; offset < end || ahead.length > 0; ) {
+  for (let offset = start + first.length; offset < end || ahead.length > 0;) {
     const most = downloads.open > LIMITS.readingDownloads ? 1 : READ_AHEAD;
     for (; offset < end && ahead.length < most; offset += LIMITS.filePieceBytes) {
       const reading = readPiece(ask, id, offset, end);

@@ -100,7 +100,7 @@ async function* inPieces(body: HttpRequest['body']): AsyncGenerator<Uint8Array> 
   let length = 0;
   try {
     for (let chunk = await next(); chunk !== undefined; chunk = await next()) {
-      for (let at = 0; at < chunk.length; ) {
+      for (let at = 0; at < chunk.length;) {
         const part = chunk.subarray(at, at + piece.length - length);
         piece.set(part, length);
         at += part.length;

@@ -194,7 +194,7 @@ export class Upkeep {
     const { shelf, ask } = this.#init;
     if ((await readPiece(ask, id, 0, 0)) !== null || !(await shelf.isIntact(id))) return;
     let content: Uint8Array | null = NO_BYTES;
-    for (let offset = 0; content !== null; ) {
+    for (let offset = 0; content !== null;) {
       const reply = await ask(requestOf('write', id, { offset, content }));
       if (reply.outcome === 'done') return;
       offset = reply.offset;

@@ -45,7 +45,7 @@ export async function changeStream(
   hasBegun = true;
   async function* more(): AsyncGenerator<string> {
     try {
-      for (let batch = first; !batch.isEnd; ) {
+      for (let batch = first; !batch.isEnd;) {
         batch = await next();
         const lines = linesOf(batch);
         if (lines !== '') yield lines;

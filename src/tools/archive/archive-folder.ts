@@ -141,7 +141,7 @@ export async function* readBatches(
       throw unreadable(file, cause);
     });
     try {
-      for (let position = 0; position < length; ) {
+      for (let position = 0; position < length;) {
         const frame = Buffer.alloc(FRAME_BYTES);
         frame.set(readAt(handle.fd, position, FRAME_BYTES));
         const end = position + FRAME_BYTES + frame.readUInt32BE(0);

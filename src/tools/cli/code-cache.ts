@@ -27,7 +27,7 @@ export class CachedBundle {
   readonly isServer: boolean;
   readonly #tag = currentTag();
   readonly #ownFile: string;
-  #hasOwnCache: boolean;
+  readonly #hasOwnCache: boolean;
 
   constructor(file: string, command: string) {
     const kinds = KINDS_BY_COMMAND.get(command) ?? ['client'];
@@ -44,9 +44,11 @@ export class CachedBundle {
   }
 
   /** Saves the code that has run so far, unless this kind of process has a cache. A failure costs only later starts' time. */
-  save(): void {
-    if (this.#hasOwnCache || this.#tag === null || currentTag() !== this.#tag) return;
-    this.#hasOwnCache = true;
+  saveAtExit(): void {
+    if (this.#hasOwnCache || this.#tag === null) return;
+    // `usePortablePowers` changes the tag. Only at the exit is it safe to undo that flag.
+    if (currentTag() !== this.#tag) setFlagsFromString('--use-std-math-pow');
+    if (currentTag() !== this.#tag) return;
     const unfinished = `${this.#ownFile}.${process.pid}`;
     try {
       accessSync(dirname(unfinished), constants.W_OK);
@@ -60,14 +62,6 @@ export class CachedBundle {
     } catch {
       rmSync(unfinished, { force: true });
     }
-  }
-
-  /** From Node.js 24 on, `usePortablePowers` changes the tag. Only at the exit is it safe to undo that flag. */
-  saveAtExit(): void {
-    const hasPowerFlag = Number.parseInt(process.versions.node, 10) >= 24;
-    if (!this.#hasOwnCache && hasPowerFlag && currentTag() !== this.#tag)
-      setFlagsFromString('--use-std-math-pow');
-    this.save();
   }
 }
 

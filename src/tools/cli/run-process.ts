@@ -11,7 +11,6 @@ import type { Scheduler } from '../../platform/ports/scheduler.js';
 import type { ChildMessage } from '../cluster/child-process.js';
 import { obstacleOf } from '../cluster/runner.js';
 import type { EndSignal, Surroundings } from './surroundings.js';
-import { reportServer } from './warm-up.js';
 
 /** Leaves half a second of the 5 s for the exit itself. */
 const ORPHAN_LIMIT_MS = 4500;
@@ -74,7 +73,6 @@ async function serve(
   }
   // A process that has not served yet has acknowledged nothing, and its writes are crash-safe.
   if (running === undefined) return 0;
-  reportServer(() => running.isReady());
   launcher?.answerPositions?.(() => running.settledPosition?.() ?? null);
   launcher?.answerInspections?.(() => running.inspection?.() ?? null);
   await launcher?.tell({ kind: 'listening' });

@@ -195,7 +195,7 @@ export class ProcessSupervisor implements Runner {
       replica.sendDisturbance();
     }
     // One round is not enough: a replica may answer before it reads the last request of a front end.
-    for (let earlier: string | null = null; !this.#isStopped; ) {
+    for (let earlier: string | null = null; !this.#isStopped;) {
       const positions = await Promise.all(this.#replicas.map((replica) => replica.askPosition()));
       const common = new Set(positions).size === 1 ? (positions[0] ?? null) : null;
       if (common !== null && common === earlier) return true;

@@ -71,7 +71,7 @@ export async function downloadFiles(
 async function* piecesOf(ask: Ask, id: string, first: Uint8Array): AsyncGenerator<Uint8Array> {
   const hash = createHash('sha256');
   let offset = 0;
-  for (let piece: Uint8Array | null = first; piece !== null; ) {
+  for (let piece: Uint8Array | null = first; piece !== null;) {
     yield piece;
     hash.update(piece);
     offset += piece.length;
@@ -113,7 +113,7 @@ export async function uploadFiles(
         'INVALID',
         `${join(folder, id)} has ${blob.size} bytes instead of ${sizeIn(id)}: delete it, and export again`,
       );
-    for (let offset = 0; ; ) {
+    for (let offset = 0; ;) {
       const piece = blob.slice(offset, offset + LIMITS.filePieceBytes);
       const content = new Uint8Array(await piece.arrayBuffer());
       const reply = await ask(requestOf('write', id, { offset, content }));

@@ -34,8 +34,7 @@ export type DoneUpdates = (operation: string) => readonly DoneUpdate[];
 
 /** A fixed update, or a function that makes it from the earlier ones. */
 export type FirstUpdate<Update = RandomUpdate, Done = DoneUpdates> =
-  | Update
-  | ((done: Done) => Update);
+  Update | ((done: Done) => Update);
 
 export const firstUpdateOf = (given: FirstUpdate, done: DoneUpdates): RandomUpdate =>
   typeof given === 'function' ? given(done) : given;

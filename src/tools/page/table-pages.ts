@@ -54,7 +54,7 @@ export async function readPage(
   const walk = isByKey ? sorting : null;
   const [before, from] = walk?.isDescending === true ? ['>', '<='] : ['<', '>='];
   let best: string[] = [];
-  for (let rest: string[] = []; ; ) {
+  for (let rest: string[] = []; ;) {
     const [bound] = await keysOf(
       `${selectionOf(table, [], walk, rest, key)} LIMIT 1 OFFSET ${sliceRows}`,
     );

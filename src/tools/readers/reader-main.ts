@@ -69,7 +69,7 @@ function fetchRange(start: number, end: number): Uint8Array {
   const bytes = Buffer.allocUnsafeSlow(end - start);
   try {
     writeSync(PAGES_FD, Float64Array.of(start, end));
-    for (let at = 0; at < bytes.length; ) {
+    for (let at = 0; at < bytes.length;) {
       const count = readSync(PAGES_FD, bytes, at, bytes.length - at, null);
       if (count === 0) throw new Error('the replica has ended');
       at += count;

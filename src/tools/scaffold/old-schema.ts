@@ -6,15 +6,7 @@ import type { Database, SqlValue } from '../../platform/ports/database.js';
 
 /** SQLite's storage classes, with the values that need another schema apart. */
 export type ValueClass =
-  | 'null'
-  | 'bit'
-  | 'integer'
-  | 'huge'
-  | 'real'
-  | 'empty'
-  | 'text'
-  | 'blob'
-  | 'file';
+  'null' | 'bit' | 'integer' | 'huge' | 'real' | 'empty' | 'text' | 'blob' | 'file';
 
 /** A longer BLOB counts as a file, because its row might fit into no update. */
 const BLOB_BYTES = 64 * 1024;

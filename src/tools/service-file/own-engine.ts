@@ -28,42 +28,21 @@ export const hasEarlierHearsay = (folder: string): boolean =>
     return isReplaced && entryOf(dirname(path)) !== entryOf(PACKAGE);
   }, false);
 
-interface Places {
-  /** The URL of this package's folder. */
-  readonly own: string;
-  readonly service: string;
-  readonly pattern: string;
-}
-
-type Resolve = (specifier: string, context: { parentURL?: string }, next?: Resolve) => unknown;
-
-/** Node.js runs this function's text in another thread, so it uses only its arguments. */
-const resolverFor =
-  ({ own, service, pattern }: Places): Resolve =>
-  (specifier, context, next) => {
-    let { parentURL } = context;
-    if (new RegExp(pattern).test(specifier)) parentURL = `${own}package.json`;
-    // Kysely is the service's dependency, and not the command's.
-    else if (specifier === 'kysely' && parentURL?.startsWith(own) === true) parentURL = service;
-    return next?.(specifier, Object.assign({}, context, { parentURL }));
-  };
-
 let isRedirected = false;
 
 /** Redirects this thread's further imports of hearsay, also those of packages, if the file would get an earlier build. */
 export function provideOwnEngine(file: string): void {
   if (isRedirected || !hasEarlierHearsay(dirname(file))) return;
   isRedirected = true;
-  const places: Places = {
-    own: `${pathToFileURL(PACKAGE).href}/`,
-    service: pathToFileURL(file).href,
-    pattern: HEARSAY.source,
-  };
-  // Node.js 22.15 has brought hooks that need no thread.
-  const { registerHooks, register } = nodeModule as Partial<typeof nodeModule> & {
-    registerHooks?: (hooks: { resolve: Resolve }) => void;
-  };
-  if (registerHooks !== undefined) return registerHooks({ resolve: resolverFor(places) });
-  const code = `export const resolve = (${String(resolverFor)})(${JSON.stringify(places)});`;
-  register?.(`data:text/javascript,${encodeURIComponent(code)}`);
+  const own = `${pathToFileURL(PACKAGE).href}/`;
+  nodeModule.registerHooks({
+    resolve(specifier, context, next) {
+      let { parentURL } = context;
+      if (HEARSAY.test(specifier)) parentURL = `${own}package.json`;
+      // Kysely is the service's dependency, and not the command's.
+      else if (specifier === 'kysely' && parentURL?.startsWith(own) === true)
+        parentURL = pathToFileURL(file).href;
+      return next(specifier, { ...context, parentURL });
+    },
+  });
 }

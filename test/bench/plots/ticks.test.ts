@@ -1,12 +1,12 @@
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { linearTicks, logTicks, numberText } from '../../../bench/plots/ticks.js';
 
 const amount = fc.double({ min: 1e-3, max: 1e9, noNaN: true });
 
 describe('ticks of a plot', () => {
-  it('begin at 0, are as far from each other, and end just above the greatest value', () => {
-    fc.assert(
+  it('begin at 0, are as far from each other, and end just above the greatest value', async () => {
+    await fc.assert(
       fc.property(amount, (most) => {
         const ticks = linearTicks(most, 4);
         const [first, second = 0] = ticks;

@@ -9,7 +9,7 @@ import {
   type Symbol as TypeSymbol,
   type Type,
   TypeFlags,
-} from 'typescript/unstable/sync';
+} from 'typescript/sync';
 import { ROOT } from '../../docs/pages.js';
 import { ProjectCopy } from '../../tooling/project-copy.js';
 
@@ -135,7 +135,7 @@ export function typeLines(
   const api = new API({ cwd: scratch.folder });
   try {
     const [project] = api
-      .updateSnapshot({ openProjects: [scratch.path('tsconfig.json')] })
+      .createSnapshot({ openProjects: [scratch.path('tsconfig.json')] })
       .getProjects();
     if (project === undefined) throw new Error('TypeScript has opened no project');
     const { checker, program } = project;

@@ -9,15 +9,7 @@ const tables = { notes: { key: { id: z.string() }, columns: { text: z.string() }
 
 export type Notes = MergedDatabase<typeof tables>;
 export type Part =
-  | 'apply'
-  | 'forced'
-  | 'check'
-  | 'run'
-  | 'authorize'
-  | 'schema'
-  | 'look'
-  | 'seed'
-  | 'forget';
+  'apply' | 'forced' | 'check' | 'run' | 'authorize' | 'schema' | 'look' | 'seed' | 'forget';
 
 /** The update `note` stores what `code` returns in `apply`. */
 export function sampleService(part: Part, code: (db: Notes) => unknown): Service {

@@ -1,7 +1,7 @@
 /** Imported rows get a time at the horizon, and leave no recent writes (rule N21). */
 
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { z } from 'zod';
 import type { SessionId } from '../../../src/base/ids.js';
 import { IMPORT } from '../../../src/base/import-update.js';
@@ -125,13 +125,13 @@ describe('an imported row', () => {
     expect(rowsAt(failing)).to.have.length(3);
   });
 
-  it('ends alike at all replicas, whatever they have forgotten or seen before the import', () => {
+  it('ends alike at all replicas, whatever they have forgotten or seen before the import', async () => {
     const edits = (fromMs: number) =>
       fc
         .array(fc.tuple(fc.constantFrom(...METHODS), fc.nat(2)), { maxLength: 4 })
         .map((all) => all.map(([method, item], at) => editAt(fromMs + at, method, item)));
     const unseenFrom = fc.constantFrom(IMPORT_MS + 1, NOW_MS + 1).chain(edits);
-    fc.assert(
+    await fc.assert(
       fc.property(edits(500), edits(3000), unseenFrom, (expired, seen, unseen) => {
         const [primary, early, late] = newEngines();
         for (const engine of [primary, early, late])

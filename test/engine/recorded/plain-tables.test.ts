@@ -1,7 +1,7 @@
 /** Tables that were forced when their data were created, beside the same tables with merging (rule N17). */
 
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { z } from 'zod';
 import type { SessionId } from '../../../src/base/ids.js';
 import { defineService, type Service } from '../../../src/engine/service/define.js';
@@ -78,9 +78,9 @@ describe('a table that was forced from the start', () => {
   const recentWrites = ({ database }: Replica) =>
     database.get('SELECT count(*) AS n FROM hearsay_writes')?.['n'];
 
-  it('gets the rows that merging gives, also in a build that lacks a column, and keeps no write times', () => {
+  it('gets the rows that merging gives, also in a build that lacks a column, and keeps no write times', async () => {
     const [first, second] = [forcedBuild({ seats }), forcedBuild({ seats: wider }, '')];
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(fc.array(anyWrite, { maxLength: 4 }), { maxLength: 12 }), (updates) => {
         const plain = new Replica(databases[0], first).start(second);
         const narrow = new Replica(databases[1], first);

@@ -1,7 +1,7 @@
 /** Forced tables with references end like SQLite's own deferred foreign keys, on random schemas and updates (rule N20). */
 
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { z } from 'zod';
 import type { TableDefinition } from '../../../src/engine/contract/table-definition.js';
 import { openSqlDatabase, type SqlDatabase } from '../../../src/engine/sqlite/sql-database.js';
@@ -176,7 +176,7 @@ describe('forced tables with references', function () {
         expect(own.all(all)).to.deep.equal(other.all(all));
       }
     });
-    fc.assert(property, { numRuns: 60, endOnFailure: true });
+    await fc.assert(property, { numRuns: 60, endOnFailure: true });
     for (const database of [own, other]) database.close();
     expect(Math.min(...Object.values(seen)), JSON.stringify(seen)).to.be.above(5);
   });

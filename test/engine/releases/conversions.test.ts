@@ -1,7 +1,7 @@
 /** A migration converts a column, for stored rows and late writes alike (rule N22). */
 
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { z } from 'zod';
 import { harmsOfConversions } from '../../../src/engine/releases/fit/converted-rows.js';
 import type { Service } from '../../../src/engine/service/define.js';
@@ -314,7 +314,7 @@ describe('a conversion', () => {
       return row === null ? [] : [row];
     }
 
-    it('gives the rows of a model', function () {
+    it('gives the rows of a model', async function () {
       this.timeout(60_000);
       const property = fc.property(fc.array(aStep, { minLength: 3, maxLength: 9 }), (steps) => {
         const replica = new Replica(stored, BUILDS[0] as Service);
@@ -343,7 +343,7 @@ describe('a conversion', () => {
           0,
         ]);
       });
-      fc.assert(property, { seed: 1, numRuns: Number(process.env['RUNS'] ?? 25) });
+      await fc.assert(property, { seed: 1, numRuns: Number(process.env['RUNS'] ?? 25) });
     });
   });
 });

@@ -1,7 +1,7 @@
 /** Spare values merge like declared values, through upgrades, rollbacks and sweeps (rules N14, N15). */
 
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { z } from 'zod';
 import type { Service } from '../../../src/engine/service/define.js';
 import type {
@@ -96,7 +96,7 @@ describe('a replica that changes its build at random', () => {
         expect(replica.start(LAST).rows).to.deep.equal(wanted);
         expect(spareReportOf(database)).to.equal(null);
       });
-      fc.assert(property, { numRuns: 15 });
+      await fc.assert(property, { numRuns: 15 });
       database.close();
     });
   }

@@ -1,7 +1,7 @@
 /** Undoing one unit of work in a transaction that many share, in memory and on pages. */
 
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { FatalError } from '../../../src/base/errors.js';
 import type { StateDatabase } from '../../../src/platform/ports/database.js';
 import { openPagedDatabase } from '../../../src/engine/sqlite/pages/paged-database.js';
@@ -46,7 +46,7 @@ for (const [place, open] of Object.entries(PLACES)) {
         }),
       ).to.throw('UNIQUE constraint failed');
 
-    it('keeps exactly the writes of the units that returned, whatever the conflict clause', () => {
+    it('keeps exactly the writes of the units that returned, whatever the conflict clause', async () => {
       const property = fc.property(units, (drawn) => {
         db.run('DELETE FROM item');
         let expected = new Set<number>();
@@ -76,7 +76,7 @@ for (const [place, open] of Object.entries(PLACES)) {
         db.load(db.export());
         expect(db.get('PRAGMA integrity_check')).to.deep.equal({ integrity_check: 'ok' });
       });
-      fc.assert(property);
+      await fc.assert(property);
     });
 
     it('keeps earlier writes however they were made', () => {

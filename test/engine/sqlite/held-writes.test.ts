@@ -1,7 +1,7 @@
 /** A trial's writes stay in the transaction while updates repeat them, and no reader can tell (rule N6). */
 
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { FatalError } from '../../../src/base/errors.js';
 import { openSqlDatabase, type SqlDatabase } from '../../../src/engine/sqlite/sql-database.js';
 
@@ -74,7 +74,7 @@ describe('the held writes of a trial', () => {
       trial: (target, given) => tryAll(target, [given, 1, 2], target === db),
     };
     const steps = fc.array(fc.tuple(fc.constantFrom(...Object.keys(uses)), amount));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(amount, { maxLength: 3 }), steps, (tried, all) => {
         const [held, expected] = [db, plain].map((target) => {
           reset(target);

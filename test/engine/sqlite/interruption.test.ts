@@ -24,7 +24,7 @@ const limited = (allowance: Allowance, work: () => unknown) =>
   watchdog.supervise(() => watchdog.limit(allowance, work));
 
 function spin(ms = Number.POSITIVE_INFINITY) {
-  for (const untilMs = performance.now() + ms; performance.now() < untilMs; );
+  for (const untilMs = performance.now() + ms; performance.now() < untilMs;);
 }
 
 describe('the watchdog', () => {
@@ -50,7 +50,7 @@ describe('the watchdog', () => {
       () => Buffer.alloc(1e5, 1),
     ]) {
       const collect = () => {
-        for (const all = []; ; ) all.push(make());
+        for (const all = []; ;) all.push(make());
       };
       expect(limited(SMALL, collect)).to.equal('memory');
     }

@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pipeline } from 'node:stream';
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { WebSocket } from 'ws';
 import type { Name, SessionId } from '../../../src/base/ids.js';
 import { SeededRandom } from '../../../src/base/random.js';
@@ -65,8 +65,8 @@ const CALLERS: Record<string, Caller> = {
   },
 };
 
-const sampleOf = (kind: string): Message =>
-  fc.sample<Message>(MESSAGES[kind as MessageKind], { seed: 1, numRuns: 1 })[0] as Message;
+const sampleOf = async (kind: string): Promise<Message> =>
+  (await fc.sample<Message>(MESSAGES[kind as MessageKind], { seed: 1, numRuns: 1 }))[0] as Message;
 
 const name = 'absent' as Name;
 const call = { requestId: 1, args: {}, user: '', timeoutMs: 1000 };
@@ -219,7 +219,7 @@ describe("the guard of operators' requests", () => {
       const { frontend, origin, token } = reach(caller);
       for (const [kind, [rank, given]] of Object.entries(MESSAGE_ROWS)) {
         const message = kind === 'renew-token' ? ({ kind, token } as const) : given;
-        const messages = [clientHello(token), message ?? sampleOf(kind)];
+        const messages = [clientHello(token), message ?? (await sampleOf(kind))];
         expect(await admits(frontend, origin, messages), kind).to.equal(reaches(rank));
       }
     });

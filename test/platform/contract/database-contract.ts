@@ -1,7 +1,7 @@
 /** What every StateDatabase must do; an implementation's test calls this with a way to make one. */
 
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { StateDatabase } from '../../../src/platform/ports/database.js';
 
 export function databaseContract(name: string, open: () => Promise<StateDatabase>): void {
@@ -101,7 +101,7 @@ export function databaseContract(name: string, open: () => Promise<StateDatabase
       db.exec('DROP TABLE item');
     });
 
-    it('gives back every value as it went in', () => {
+    it('gives back every value as it went in', async () => {
       const value = fc.oneof(
         fc.string({ unit: 'binary' }),
         fc.integer(),
@@ -110,7 +110,7 @@ export function databaseContract(name: string, open: () => Promise<StateDatabase
         fc.uint8Array(),
         fc.constant(null),
       );
-      fc.assert(
+      await fc.assert(
         fc.property(value, (given) => {
           db.run(`${insert} ON CONFLICT DO UPDATE SET data = excluded.data`, [1, 'v', given]);
           const row = db.get<{ data: unknown }>('SELECT data FROM item WHERE id = 1');

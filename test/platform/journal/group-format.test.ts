@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import {
   decodeGroup,
   encodeGroup,
@@ -11,8 +11,8 @@ import {
 const numbers = fc.integer({ min: 1, max: Number.MAX_SAFE_INTEGER });
 
 describe('the form of groups', () => {
-  it('gives back what was put in, under its own number only', () => {
-    fc.assert(
+  it('gives back what was put in, under its own number only', async () => {
+    await fc.assert(
       fc.property(numbers, numbers, fc.uint8Array(), (number, other, bytes) => {
         const value = encodeGroup(number, bytes);
         expect(Uint8Array.from(decodeGroup(number, value) ?? [])).to.deep.equal(bytes);
@@ -33,8 +33,8 @@ describe('the form of groups', () => {
     }
   });
 
-  it('orders keys by number, each kind in its own range', () => {
-    fc.assert(
+  it('orders keys by number, each kind in its own range', async () => {
+    await fc.assert(
       fc.property(numbers, numbers, (a, b) => {
         const [first, second] = [groupKey('group', a), groupKey('group', b)];
         expect(Math.sign(Buffer.compare(first, second))).to.equal(Math.sign(a - b));

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { Origin } from '../../../src/base/ids.js';
 import { formatJson, formatTraceJson } from '../../../src/platform/observe/json.js';
 import { toTraceEvent } from '../../../src/platform/observe/trace.js';
@@ -44,9 +44,9 @@ describe('observe: json', () => {
     );
   });
 
-  it('writes what JSON reads back, on one line, whatever the texts', () => {
+  it('writes what JSON reads back, on one line, whatever the texts', async () => {
     const times = fc.date({ noInvalidDate: true });
-    fc.assert(
+    await fc.assert(
       fc.property(anyTrace, anyText, times, (trace, host, time) => {
         const line = formatTraceJson(trace, host, time.getTime());
         const event = toTraceEvent(trace, host, time.getTime());
@@ -63,8 +63,8 @@ describe('observe: json', () => {
     );
   });
 
-  it('gives the same line for a trace and for its event', () => {
-    fc.assert(
+  it('gives the same line for a trace and for its event', async () => {
+    await fc.assert(
       fc.property(anyTrace, anyText, fc.integer(), (trace, host, at) => {
         const fromTrace: unknown = JSON.parse(formatTraceJson(trace, host, at));
         expect(JSON.parse(formatJson(toTraceEvent(trace, host, at)))).to.deep.equal(fromTrace);

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { SeededRandom } from '../../../src/base/random.js';
 import { ShivizLog } from '../../../src/platform/observe/shiviz.js';
 import { STARTED } from '../../../src/platform/observe/trace.js';
@@ -119,9 +119,9 @@ describe('observe: ShiViz', () => {
     });
   });
 
-  it('shows exactly what happened before what, however the streams come together', () => {
+  it('shows exactly what happened before what, however the streams come together', async () => {
     let messages = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(anyExecution, ({ seed, length }) => {
         const random = new SeededRandom(seed);
         const { events } = new Execution(random, length);
@@ -151,8 +151,8 @@ describe('observe: ShiViz', () => {
     expect(messages).to.be.above(1000);
   });
 
-  it('claims nothing that did not happen when the beginning of streams is missing', () => {
-    fc.assert(
+  it('claims nothing that did not happen when the beginning of streams is missing', async () => {
+    await fc.assert(
       fc.property(anyExecution, fc.array(fc.nat(10)), ({ seed, length }, unseen) => {
         const random = new SeededRandom(seed);
         const { events } = new Execution(random, length);
@@ -189,7 +189,7 @@ describe('observe: ShiViz', () => {
     expect(readShiviz(print(lies)).map(({ host }) => host)).to.deep.equal(['rm-1', 'rm-1', 'rm-1']);
   });
 
-  it('keeps the rules whatever events it is given', () => {
+  it('keeps the rules whatever events it is given', async () => {
     const text = fc.string({ unit: 'binary' });
     const anyId = fc.oneof(fc.constantFrom('1', '2', 'session1:1'), text);
     const anyEvent = fc.record(
@@ -208,7 +208,7 @@ describe('observe: ShiViz', () => {
       },
       { requiredKeys: ['at', 'host', 'event'] },
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(anyEvent, { minLength: 1, maxLength: 40 }), (events) => {
         expect(readShiviz(print(events))).to.have.lengthOf(events.length);
       }),

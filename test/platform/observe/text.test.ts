@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describeEvent, formatText } from '../../../src/platform/observe/text.js';
 import type { TraceEvent } from '../../../src/wire/messages.js';
 
@@ -72,11 +72,11 @@ describe('observe: text', () => {
     expect(timestampIn(many, { ...many, [B]: 1 })).to.match(/^rm-2~9c:0→1 \| .* and 3 more$/);
   });
 
-  it('keeps a line a line, and a terminal a terminal', () => {
+  it('keeps a line a line, and a terminal a terminal', async () => {
     const text = line({ event: 'query\u001b[31m failed', detail: 'a\nb\u202ec\u009b2J\u2028d' });
     expect(text).to.include('query [31m failed').and.to.include('(a b c 2J d)');
     const texts = fc.string({ unit: 'binary' });
-    fc.assert(
+    await fc.assert(
       fc.property(texts, texts, texts, texts, fc.double(), (host, id, from, detail, time) => {
         const made = formatText({
           at: time,

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { Origin } from '../../../src/base/ids.js';
 import { Newest, RecentEvents, toTraceEvent } from '../../../src/platform/observe/trace.js';
 import { VectorTimestamp } from '../../../src/timestamp/vector-timestamp.js';
@@ -34,8 +34,8 @@ describe('observe: trace', () => {
     ]);
   });
 
-  it('holds the newest items of any stream, in order', () => {
-    fc.assert(
+  it('holds the newest items of any stream, in order', async () => {
+    await fc.assert(
       fc.property(fc.integer({ min: 1, max: 10 }), fc.array(fc.nat()), (capacity, items) => {
         const newest = new Newest<number>(capacity);
         for (const item of items) newest.add(item);

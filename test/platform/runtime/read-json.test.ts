@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { HearsayError } from '../../../src/base/errors.js';
 import { readJson } from '../../../src/platform/runtime/read-json.js';
 
@@ -86,10 +86,10 @@ describe('reading JSON that somebody typed', () => {
     );
   });
 
-  it('finds a repeated name among any texts, spaces and nesting', () => {
+  it('finds a repeated name among any texts, spaces and nesting', async () => {
     const aText = fc.string({ unit: fc.constantFrom(...'"\\:{}[],1e. '.split('')) });
     const anObject = fc.dictionary(aText, fc.oneof(aText, fc.integer(), fc.array(aText)));
-    fc.assert(
+    await fc.assert(
       fc.property(aText, anObject, fc.nat(2), (name, inner, indent) => {
         const text = JSON.stringify({ [name]: [inner] }, null, indent);
         expect(readJson(text)).to.deep.equal({ kind: 'value', value: { [name]: [inner] } });

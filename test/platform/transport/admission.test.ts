@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { Admission } from '../../../src/platform/transport/listener/admission.js';
 
 describe('Admission', () => {
@@ -84,12 +84,12 @@ describe('Admission', () => {
     expect([admission.takeOverdue(149), admission.takeOverdue(150)]).to.deep.equal([[], ['a']]);
   });
 
-  it('keeps its bounds whatever comes, and evicts newcomers in order of arrival', () => {
+  it('keeps its bounds whatever comes, and evicts newcomers in order of arrival', async () => {
     const step = fc.oneof(
       fc.constant({ kind: 'arrive' as const }),
       fc.record({ kind: fc.constantFrom('accept' as const, 'leave' as const), who: fc.nat(40) }),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 80 }), (steps) => {
         const admission = new Admission<number>({ capacity: 6, reserve: 2, patienceMs: 100 });
         const accepted = new Set<number>();

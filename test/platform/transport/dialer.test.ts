@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { SeededRandom } from '../../../src/base/random.js';
 import type { Connection, Listener, Transport } from '../../../src/platform/ports/transport.js';
 import { VirtualScheduler } from '../../../lab/sim/hosts/virtual-scheduler.js';
@@ -192,8 +192,8 @@ describe('keepConnected', () => {
 });
 
 describe('Backoff', () => {
-  it('draws pauses between the bounds, each at most three times the last pause', () => {
-    fc.assert(
+  it('draws pauses between the bounds, each at most three times the last pause', async () => {
+    await fc.assert(
       fc.property(fc.integer(), (seed) => {
         const random = new SeededRandom(seed);
         const backoff = new Backoff(100, 2000);

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { formatAddress, parseAddress } from '../../../src/platform/transport/address.js';
 import { RejectionReporter } from '../../../src/platform/transport/listener/rejected-connections.js';
 import {
@@ -46,10 +46,10 @@ describe('addresses', () => {
 });
 
 describe('words', () => {
-  it('cut a close message to what a close frame holds, between characters', () => {
+  it('cut a close message to what a close frame holds, between characters', async () => {
     expect(closeMessage('x'.repeat(200))).to.equal('x'.repeat(123));
     expect(closeMessage('€'.repeat(60))).to.equal('€'.repeat(41));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.string({ unit: 'grapheme', maxLength: 200 }), (text) => {
         const message = closeMessage(text);
         expect(Buffer.byteLength(message)).to.be.at.most(123);

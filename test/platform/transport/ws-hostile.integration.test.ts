@@ -3,7 +3,7 @@
 import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { LIMITS } from '../../../src/base/limits.js';
 import type { Connection, HttpAnswer, Listener } from '../../../src/platform/ports/transport.js';
 import type { TransportLimits } from '../../../src/platform/transport/limits.js';
@@ -172,7 +172,7 @@ describe('WebSocketTransport under attack', () => {
     it('survives any bytes', async () => {
       const data = fc.uint8Array({ minLength: 1, maxLength: 300 });
       await fc.assert(
-        fc.asyncProperty(data, async (random) => {
+        fc.property(data, async (random) => {
           const peer = await RawPeer.upgrade(listener.address);
           peer.socket.end(random);
           await peer.closed();
@@ -301,7 +301,7 @@ describe('WebSocketTransport under attack', () => {
         .uint8Array({ minLength: 1, maxLength: 300 })
         .filter(([first]) => first !== 10 && first !== 13);
       await fc.assert(
-        fc.asyncProperty(data, async (random) => {
+        fc.property(data, async (random) => {
           const peer = await RawPeer.connect(listener.address);
           peer.socket.end(random);
           await peer.closed();

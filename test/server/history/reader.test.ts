@@ -39,7 +39,7 @@ function updateOf(n: number, args = {}): UpdateBody {
 /** Each group has one to three records, and some groups also carry a retry of an earlier update. */
 function drawLogs(random: Random, retryOf = updateOf): LogRecord[][] {
   const logs = ORIGINS.map((): LogRecord[] => []);
-  for (let n = 1; n <= UPDATES; ) {
+  for (let n = 1; n <= UPDATES;) {
     const retried = n > 1 && random.chance(1, 3) ? [retryOf(1 + random.below(n - 1))] : [];
     const size = Math.min(1 + random.below(4), UPDATES + 1 - n);
     const fresh = Array.from({ length: size }, (_, index) => updateOf(n + index));
@@ -88,7 +88,7 @@ function drawHistory(random: Random, logs: readonly LogRecord[][]): ReadableSegm
         .map(entryOf),
     );
   const segments: ReadableSegment[] = [];
-  for (let { counts } = START; order.length > 0; ) {
+  for (let { counts } = START; order.length > 0;) {
     const entries = order.splice(0, 1 + random.below(8));
     const before = { dropped: 0, counts };
     for (const { record } of entries) counts = counts.with(record.origin, record.seq);
@@ -124,7 +124,7 @@ async function pageAfter(segments: readonly ReadableSegment[], after: string) {
 async function readAll(random: Random, logs: readonly LogRecord[][]) {
   const histories = ORIGINS.map(() => drawHistory(random, logs));
   const lines = [];
-  for (let cursor = cursorText(START); ; ) {
+  for (let cursor = cursorText(START); ;) {
     const batch = await pageAfter(random.pick(histories), cursor);
     if (batch.records.length === 0) return lines;
     const taken = changesIn(batch).slice(0, 1 + random.below(6));

@@ -5,7 +5,7 @@
  */
 
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { SeededRandom } from '../../../src/base/random.js';
 import type { MemberId, Name } from '../../../src/base/ids.js';
 import { JournalWriter } from '../../../src/server/replica/disk/journal-writer.js';
@@ -224,7 +224,7 @@ describe('a replica whose journal is trimmed', function () {
   it('comes back from any crash with all that it acknowledged, each once', async () => {
     let trimmed = 0;
     await fc.assert(
-      fc.asyncProperty(fc.nat(), async (seed) => {
+      fc.property(fc.nat(), async (seed) => {
         const replica = new Replica(seed);
         const { random } = replica;
         for (let life = 0; life < 6; life++) {

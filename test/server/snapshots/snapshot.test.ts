@@ -1,7 +1,7 @@
 /** Snapshots as bytes: what was written is read, in the form of today and those before. */
 
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { wholeOf } from '../../../src/base/byte-source.js';
 import { HearsayError } from '../../../src/base/errors.js';
 import {
@@ -117,8 +117,8 @@ describe('snapshots', () => {
     }
   });
 
-  it('come back with all results there may be', () => {
-    fc.assert(
+  it('come back with all results there may be', async () => {
+    await fc.assert(
       fc.property(keptResults, (results) => {
         const bytes = encodeSnapshot({ ...KEPT, results }, DATABASE);
         const { state, database } = decodeSnapshot(bytes);

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { itemsOf, type OpenShop, openShop, type Outcome, value, type Wanted } from './open-shop.js';
 import { ALICE, OXFORD } from './small-data.js';
 
@@ -220,7 +220,7 @@ describe('stock of hungry', () => {
     const shop = await openShop();
     const initial = shop.opened.db.export();
     const done = { order: 0, cancel: 0, refused: 0 };
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(DEED, { minLength: 10, maxLength: 40 }), (deeds) => {
         shop.opened.db.load(initial);
         const pantry = new Pantry(shop.stock());

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { Json } from '../../../src/engine/contract/contract.js';
 import { kv } from '../../../src/services/kv/kv.js';
 import { type OpenService, openService } from '../../engine/support.js';
@@ -97,10 +97,10 @@ describe('kv, the forced part', () => {
     expect(left('s')).to.equal(2);
   });
 
-  it('never takes more than there was, in any sequence of stocks and takes', () => {
+  it('never takes more than there was, in any sequence of stocks and takes', async () => {
     const steps = fc.array(fc.tuple(fc.boolean(), fc.nat(6)), { maxLength: 20 });
     let runs = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(steps, (sequence) => {
         const key = `s-${runs++}`;
         let there: number | null = null;

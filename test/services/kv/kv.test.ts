@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { HearsayError } from '../../../src/base/errors.js';
 import { kv } from '../../../src/services/kv/kv.js';
 import { type OpenService, openService } from '../../engine/support.js';
@@ -17,8 +17,8 @@ describe('kv', () => {
   const keys = (args: Record<string, unknown>) =>
     (opened.query('scan', args) as { key: string }[]).map(({ key }) => key);
 
-  it('gives back any JSON value, whatever is in it', () => {
-    fc.assert(
+  it('gives back any JSON value, whatever is in it', async () => {
+    await fc.assert(
       fc.property(fc.jsonValue({ stringUnit: 'binary' }), (value) => {
         fc.pre(!JSON.stringify(value).includes('__proto__'));
         opened.update('set', { key: 'k', value });
@@ -90,7 +90,7 @@ describe('kv', () => {
     const all = ['a', 'a\uffff', 'a😀', 'ab', 'b'];
     for (const key of all) opened.update('set', { key, value: 1 });
     const pages: string[][] = [];
-    for (let after = ''; ; ) {
+    for (let after = ''; ;) {
       const page = keys({ prefix: 'a', limit: 2, after });
       if (page.length === 0) break;
       pages.push(page);
@@ -113,14 +113,14 @@ describe('kv', () => {
     expect(keys({ prefix: 'k', limit: 8 })).to.have.length(8);
   });
 
-  it('counts exactly, in any order, also beyond what a number holds', () => {
+  it('counts exactly, in any order, also beyond what a number holds', async () => {
     expect(count('c')).to.equal(0);
     const amounts = fc.array(
       fc.oneof(fc.maxSafeInteger(), fc.integer(), fc.constantFrom(2 ** 53 - 1, 1 - 2 ** 53, -1)),
       { maxLength: 12 },
     );
     let runs = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(amounts, (added) => {
         const [key, reversed] = [`one-${runs}`, `two-${runs++}`];
         for (const amount of added) opened.update('add', { key, amount });

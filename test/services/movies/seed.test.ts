@@ -130,7 +130,7 @@ describe('import of a MovieLens folder', () => {
           return;
         }
         yield { line: 1, fields: ['userId', 'movieId', 'rating', 'timestamp'] };
-        for (read = 0; read < ratings; ) {
+        for (read = 0; read < ratings;) {
           read += 1;
           yield { line: read + 1, fields: [`${read}`, '1', '4.0', '1'] };
         }

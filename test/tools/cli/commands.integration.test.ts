@@ -135,7 +135,7 @@ describe('hearsay commands', () => {
       it(`end well on ${signal} when they were started by hand`, async () => {
         const port = await reservePort();
         const part = new HearsayProcess(...replica(`127.0.0.1:${port}`, '--ephemeral'));
-        for (let answers = false; !answers; ) {
+        for (let answers = false; !answers;) {
           answers = await fetch(`http://127.0.0.1:${port}/readyz`).then(
             ({ status }) => status === 200,
             () => false,

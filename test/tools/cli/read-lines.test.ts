@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { FatalError, HearsayError } from '../../../src/base/errors.js';
 import { LIMITS } from '../../../src/base/limits.js';
 import { readLines } from '../../../src/tools/cli/read-lines.js';
@@ -41,7 +41,7 @@ describe('lines that are piped in', () => {
   it('are the same however the bytes come', async () => {
     const wanted = TEXT.split('\n');
     await fc.assert(
-      fc.asyncProperty(
+      fc.property(
         fc.constantFrom(...Object.values(inputs)),
         fc.array(fc.nat({ max: 60 }), { maxLength: 8 }),
         async (input, cuts) => {

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { splitLine } from '../../../src/tools/lines/split.js';
 import { submit } from '../../../src/tools/terminal/form.js';
 import { parseCommand, quoteWord } from '../../../src/tools/lines/words.js';
@@ -51,7 +51,7 @@ const inLine = (text: string): string => (/^[[{]/.test(text) ? text : quoteWord(
 describe('any JSON value', () => {
   it('arrives from a line, a command line and a form as what it is', async () => {
     await fc.assert(
-      fc.asyncProperty(value, async (each) => {
+      fc.property(value, async (each) => {
         const text = JSON.stringify(each);
         const wanted = { key: 'k', value: JSON.parse(text) as unknown };
         expect(await typed(`set key=k value=${inLine(text)}`)).to.deep.equal(wanted);
@@ -66,7 +66,7 @@ describe('any JSON value', () => {
 
   it('is as good with blanks in it', async () => {
     await fc.assert(
-      fc.asyncProperty(value, fc.constantFrom(1, ' ', '\t'), async (each, indent) => {
+      fc.property(value, fc.constantFrom(1, ' ', '\t'), async (each, indent) => {
         const text = JSON.stringify(each, null, indent).replaceAll('\n', ' ');
         const wanted = { key: 'k', value: each };
         expect(await typed(`set value=${inLine(text)} key=k`)).to.deep.equal(wanted);
@@ -78,7 +78,7 @@ describe('any JSON value', () => {
 describe('any text', () => {
   it('arrives in quotes as what it is, where text is wanted', async () => {
     await fc.assert(
-      fc.asyncProperty(fc.string({ unit: 'grapheme' }), async (text) => {
+      fc.property(fc.string({ unit: 'grapheme' }), async (text) => {
         const line = `get key=${quoteWord(text)}`;
         fc.pre(!/[\0\r\n]/.test(text));
         expect(await typed(line)).to.deep.equal({ key: text });

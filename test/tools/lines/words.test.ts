@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { HearsayError } from '../../../src/base/errors.js';
 import { parseCommand, quoteWord, splitWords, usageOf } from '../../../src/tools/lines/words.js';
 import { OPERATIONS } from '../terminal/fake-client.js';
@@ -49,16 +49,16 @@ describe('words of a line', () => {
     expect(problemOf(() => splitWords('a b\\'))).to.include('nothing follows');
   });
 
-  it('reads back any words that were quoted', () => {
-    fc.assert(
+  it('reads back any words that were quoted', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.string({ unit: 'binary' })), (words) => {
         expect(splitWords(words.map(quoteWord).join(' '))).to.deep.equal(words);
       }),
     );
   });
 
-  it('either splits a line or says INVALID', () => {
-    fc.assert(
+  it('either splits a line or says INVALID', async () => {
+    await fc.assert(
       fc.property(
         fc.string({ unit: fc.constantFrom('a', '=', ' ', '\\', '"', "'", '\t') }),
         (line) => {

@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { Page } from 'playwright-core';
 import { MemoryDevice } from '../../../lab/sim/hosts/memory-log.js';
 import { LIMITS } from '../../../src/base/limits.js';
@@ -92,7 +92,7 @@ describe('the storages of an offline store', () => {
       expect(browser, 'IndexedDB').to.deep.equal(simulated);
     };
     const histories = fc.array(steps, { minLength: 6, maxLength: 16 });
-    await fc.assert(fc.asyncProperty(histories, agree), { numRuns: 16 });
+    await fc.assert(fc.property(histories, agree), { numRuns: 16 });
     await agree(FULL_STORE);
   });
 

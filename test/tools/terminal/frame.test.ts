@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { frameOf } from '../../../src/tools/terminal/frame.js';
 import { helpLines } from '../../../src/tools/terminal/help-pane.js';
 import { KEYMAP } from '../../../src/tools/terminal/keymap.js';
@@ -158,12 +158,12 @@ describe('the screen', () => {
     { weight: 1, arbitrary: fc.record({ answer: outcome }) },
   );
 
-  it('is as large as the terminal and safe for it, whatever happens', () => {
+  it('is as large as the terminal and safe for it, whatever happens', async () => {
     const size = fc.record({
       columns: fc.integer({ min: 1, max: 170 }),
       rows: fc.integer({ min: 1, max: 60 }),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(size, fc.array(happening, { maxLength: 40 }), (terminal, happenings) => {
         let state = startState(terminal);
         for (const event of happenings) {

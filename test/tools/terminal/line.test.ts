@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import {
   between,
   cells,
@@ -41,8 +41,8 @@ describe('lines of the screen', () => {
     expect(cells('a\u200db\u00adc')).to.equal('abc');
   });
 
-  it('hold nothing but printable characters, whatever came', () => {
-    fc.assert(
+  it('hold nothing but printable characters, whatever came', async () => {
+    await fc.assert(
       fc.property(fc.oneof(text, mixed), (any) => {
         const safe = cells(any);
         expect(safe).to.not.match(/[\p{Control}\p{Surrogate}\p{Cf}]/u);
@@ -51,8 +51,8 @@ describe('lines of the screen', () => {
     );
   });
 
-  it('are exactly as wide as they are made', () => {
-    fc.assert(
+  it('are exactly as wide as they are made', async () => {
+    await fc.assert(
       fc.property(fc.array(mixed, { maxLength: 4 }), width, (texts, columns) => {
         const line = texts.map((part) => span(part));
         expect(lineWidth(fit(line, columns))).to.equal(columns);
@@ -64,8 +64,8 @@ describe('lines of the screen', () => {
     );
   });
 
-  it('are wrapped without losing a character but blanks', () => {
-    fc.assert(
+  it('are wrapped without losing a character but blanks', async () => {
+    await fc.assert(
       fc.property(mixed, width, (any, columns) => {
         const lines = wrap(any, columns);
         for (const line of lines) expect(lineWidth(line)).to.be.at.most(columns);

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { lineWidth, plainText } from '../../../src/tools/terminal/line.js';
 import { valueLines } from '../../../src/tools/terminal/value-lines.js';
 
@@ -73,8 +73,8 @@ describe('values on the screen', () => {
     expect(shown(Array.from({ length: 200_000 }, () => ({ n: 1 }))).at(-1)).to.equal('200000 rows');
   });
 
-  it('are never wider than their place', () => {
-    fc.assert(
+  it('are never wider than their place', async () => {
+    await fc.assert(
       fc.property(
         fc.jsonValue(),
         fc.integer({ min: 20, max: 80 }),

@@ -1,7 +1,7 @@
 /** What a process can do at a member with the credential of a branch (rules M2, M4). */
 
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import {
   type MemberId,
   memberIdOf,
@@ -104,7 +104,7 @@ describe("a process with a branch's credential", () => {
       const before = standings();
       const allowed = ALLOWED[role].split(' ');
       for (const kind of KINDS.filter((each) => !OF_THE_LINK.has(each))) {
-        const messages = fc.sample<Message>(MESSAGES[kind], { numRuns: SAMPLES, seed: 1 });
+        const messages = await fc.sample<Message>(MESSAGES[kind], { numRuns: SAMPLES, seed: 1 });
         expect(isAllowedFromBranch(messages[0] as Message, role), kind).to.equal(
           allowed.includes(kind),
         );
@@ -120,8 +120,8 @@ describe("a process with a branch's credential", () => {
     });
   }
 
-  it('brings about no verdict that an update has failed', () => {
-    for (const message of fc.sample<Message>(MESSAGES.overrun, { numRuns: 50, seed: 1 })) {
+  it('brings about no verdict that an update has failed', async () => {
+    for (const message of await fc.sample<Message>(MESSAGES.overrun, { numRuns: 50, seed: 1 })) {
       const kept = ownPartOf('thief' as Name, message);
       if (kept !== null)
         expect(kept).to.include({ stuckAt: null }).and.not.include({ report: 'failed' });

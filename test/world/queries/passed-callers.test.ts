@@ -2,7 +2,7 @@
 
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { z } from 'zod';
 import { refuse } from '../../../src/base/refusal.js';
 import { checkedService } from '../../../src/engine/service/own-release.js';
@@ -122,7 +122,7 @@ describe('watchers with different rights get no foreign row', () => {
 
   for (const [title, service, ways] of SERVICES) {
     it(`if ${title} passes the caller on`, async () => {
-      const property = fc.asyncProperty(
+      const property = fc.property(
         RIGHTS,
         fc.integer({ min: 1, max: 3 }),
         async (rights, mails) => {

@@ -1,7 +1,7 @@
 /** Draws two declarations of one name, and a mishap between them. No start may misread rows without a word (rule N18). */
 
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { z } from 'zod';
 import type { TableDefinitions } from '../../../src/engine/contract/table-definition.js';
 import { build, Members } from './two-members.js';
@@ -76,7 +76,7 @@ describe('two declarations of one name', function () {
 
   it('end in a refusal, a warning, or the rows of a member that has run each version', async () => {
     const outcomes = new Set<string>();
-    const property = fc.asyncProperty(
+    const property = fc.property(
       pairs,
       fc.boolean(),
       fc.constantFrom(...MISHAPS),

@@ -6,7 +6,7 @@
 import { randomUUID } from 'node:crypto';
 import { setImmediate as settled } from 'node:timers/promises';
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { z } from 'zod';
 import { spend } from '../../../lab/sim/hosts/simulated-watchdog.js';
 import { World } from '../../../lab/sim/world.js';
@@ -338,7 +338,7 @@ describe('a generated service', () => {
     const listener = { onLeft: () => {}, onUncaught: () => void lateFailures++ };
     const someCalls = fc.array(aCall, { minLength: 3, maxLength: 6 });
     await fc.assert(
-      fc.asyncProperty(aPlan, someCalls, fc.noShrink(fc.nat()), async (plan, calls, seed) => {
+      fc.property(aPlan, someCalls, fc.noShrink(fc.nat()), async (plan, calls, seed) => {
         const defined = definedBy(plan);
         if (defined === null) return;
         const service = containLeftovers(defined, listener);

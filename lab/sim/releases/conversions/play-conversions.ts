@@ -102,7 +102,7 @@ class Play {
     for (const version of versions) {
       if (version === backupBefore) await this.#backUp();
       this.#cutBranch(random.chance(1, 2));
-      for (const waiting = [...world.replicas]; waiting.length > 0; ) {
+      for (const waiting = [...world.replicas]; waiting.length > 0;) {
         await this.#upgrade(
           waiting.splice(random.below(waiting.length), 1)[0] as ReplicaHost,
           version,

@@ -29,7 +29,7 @@ export function withImplied(definitions: TableDefinitions): TableDefinitions {
     }),
   );
   // A child needs its parent's lists too, and may pass them on to its own children.
-  for (let isChanged = true; isChanged; ) {
+  for (let isChanged = true; isChanged;) {
     isChanged = false;
     for (const { child, parent, columns } of cascades) {
       const table = all[child] as TableDefinition;

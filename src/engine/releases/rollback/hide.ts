@@ -138,7 +138,7 @@ function* rowsOf(
     kindOfType(column.type).isWide ? `CAST("${column.name}" AS TEXT)` : `"${column.name}"`,
   ]);
   const wanted = `SELECT ${[listOf(keys), ...selected].join(', ')} FROM "${name}" WHERE (${isWhole ? 1 : isSet.join(' OR ')})`;
-  for (let after: SqlValue[] | undefined = []; after !== undefined; ) {
+  for (let after: SqlValue[] | undefined = []; after !== undefined;) {
     const later: string =
       after.length === 0 ? '' : `AND (${listOf(keys)}) > (${keys.map(() => '?').join()})`;
     const page: SqlValue[][] = db

@@ -142,7 +142,7 @@ export class PageFile {
   copyOfPages(first: number, count: number): Uint8Array {
     const bytes = new Uint8Array(count * PAGE_BYTES);
     const end = Math.min(first + count, this.#pageCount);
-    for (let number = first; number < end; ) {
+    for (let number = first; number < end;) {
       const unsaved = this.#unsaved(number);
       for (const page of unsaved === undefined
         ? this.#readSaved(number, end - number)

@@ -112,7 +112,7 @@ export class SqliteFile {
     const first = this.page(number);
     const localEnd = overflowBytes > 0 ? end - POINTER_BYTES : end;
     const parts = [{ page: number, at: payloadAt, bytes: first.subarray(payloadAt, localEnd) }];
-    for (let next = overflowBytes > 0 ? first.readUInt32BE(localEnd) : 0; next !== 0; ) {
+    for (let next = overflowBytes > 0 ? first.readUInt32BE(localEnd) : 0; next !== 0;) {
       const page = this.page(next);
       parts.push({ page: next, at: POINTER_BYTES, bytes: page.subarray(POINTER_BYTES) });
       next = page.readUInt32BE(0);

@@ -18,7 +18,7 @@ export class FreeList {
     this.#file = file;
     this.#isFree = new Uint8Array(file.pageCount + 1);
     let count = 0;
-    for (let trunk = file.page(1).readUInt32BE(HEADER.firstTrunk); trunk !== 0; ) {
+    for (let trunk = file.page(1).readUInt32BE(HEADER.firstTrunk); trunk !== 0;) {
       const page = file.page(trunk);
       const entries = page.readUInt32BE(POINTER_BYTES);
       this.add(trunk);

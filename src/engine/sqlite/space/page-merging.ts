@@ -82,7 +82,7 @@ function fillOf(page: Buffer): number {
   if (![INDEX_INTERIOR, TABLE_INTERIOR, INDEX_LEAF, TABLE_LEAF].includes(page.readUInt8(0)))
     return 1;
   let freeBytes = Math.max(page.readUInt16BE(5) - 2 * page.readUInt16BE(3), 0);
-  for (let [before, at] = [0, page.readUInt16BE(1)]; at > before && at + 4 <= page.length; ) {
+  for (let [before, at] = [0, page.readUInt16BE(1)]; at > before && at + 4 <= page.length;) {
     freeBytes += page.readUInt16BE(at + 2);
     [before, at] = [at, page.readUInt16BE(at)];
   }

@@ -76,5 +76,5 @@ function describeFailure(cause: unknown, signal: AbortSignal): string {
     : thrownText(cause).trim() || errorCodeOf(cause);
   return UNTRUSTED.test(errorCodeOf(cause))
     ? `${why}: add the provider's CA certificate to --tls-ca, or name its file in NODE_EXTRA_CA_CERTS`
-    : `${why}: check the URL; behind a proxy, set HTTPS_PROXY and NODE_USE_ENV_PROXY=1 (Node 22.21 or 24.5)`;
+    : `${why}: check the URL; behind a proxy, set HTTPS_PROXY and NODE_USE_ENV_PROXY=1`;
 }

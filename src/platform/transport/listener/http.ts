@@ -3,7 +3,7 @@
  * path, accepts bodies, supports CORS, and may stream its answers.
  */
 
-import { IncomingMessage, type ServerResponse, STATUS_CODES } from 'node:http';
+import { type IncomingMessage, type ServerResponse, STATUS_CODES } from 'node:http';
 import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { HearsayError } from '../../../base/errors.js';
@@ -55,22 +55,9 @@ export interface HttpDeadlines {
   readonly limit: <Value>(step: Promise<Value>) => Promise<Value>;
 }
 
-/**
- * Makes Node treat an offer of any protocol but WebSocket as an ordinary request. Java's client offers HTTP/2 by
- * default, and Node would stop parsing before the body. Node 20 lacks `shouldUpgradeCallback`.
- */
-export class WebSocketOnlyRequest extends IncomingMessage {
-  declare private offersUpgrade: boolean | null;
-
-  get upgrade(): boolean {
-    if (this.offersUpgrade !== true) return false;
-    return this.method === 'CONNECT' || this.headers.upgrade?.toLowerCase() === 'websocket';
-  }
-
-  set upgrade(isOffered: boolean | null) {
-    this.offersUpgrade = isOffered;
-  }
-}
+/** Java's client offers HTTP/2 by default, and Node would stop parsing before the body. So only WebSocket counts as an upgrade. */
+export const offersWebSocket = ({ headers }: IncomingMessage): boolean =>
+  headers.upgrade?.toLowerCase() === 'websocket';
 
 /** Answers the requests of one connection in turn. Each request has its own deadline, origin check and token. */
 export class HttpConnection {

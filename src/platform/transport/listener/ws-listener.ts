@@ -20,7 +20,7 @@ import {
   HttpConnection,
   type HttpDeadlines,
   type HttpSide,
-  WebSocketOnlyRequest,
+  offersWebSocket,
 } from './http.js';
 import { hasLanes, type Lane, Lanes, LANES_HEADER, LANES_VERSION } from '../lanes.js';
 import type { TransportLimits } from '../limits.js';
@@ -134,7 +134,7 @@ export class WebSocketListener implements Listener {
       if (hasLanes(request.headers)) headers.push(`${LANES_HEADER}: ${LANES_VERSION}`);
     });
     this.#server = createServer({
-      IncomingMessage: WebSocketOnlyRequest,
+      shouldUpgradeCallback: offersWebSocket,
       maxHeaderSize: LIMITS.httpHeaderBytes,
       // The sweep below enforces all deadlines, also for half-sent requests and idle connections.
       requestTimeout: 0,

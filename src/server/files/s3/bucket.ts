@@ -92,7 +92,7 @@ export class Bucket {
     const ids: string[] = [];
     const base = this.#access.url;
     const first = `${base}?list-type=2&prefix=${encodeURIComponent(this.#prefix + start)}`;
-    for (let url = first; ; ) {
+    for (let url = first; ;) {
       const answer = await this.#call({ method: 'GET', url });
       if (answer === null)
         throw this.#failure('it takes a listing for a file, as if the endpoint named the bucket');

@@ -52,7 +52,7 @@ class Download {
   async #read(offset: number, length: number): Promise<Uint8Array | null> {
     const piece = Buffer.allocUnsafe(length);
     let filled = 0;
-    for (let gets = 0; filled < length; ) {
+    for (let gets = 0; filled < length;) {
       if (this.#open === null) {
         if (gets++ === 2) break;
         const body = await this.#get(this.id, offset + filled);

@@ -153,7 +153,7 @@ export class Replacement {
     successor: Successor,
   ): Promise<{ resubmission: Resubmission; records: InheritedRecords }> {
     const { memberId, note } = this.#former;
-    for (let ended: ReplicaDriver | null = null; ; ) {
+    for (let ended: ReplicaDriver | null = null; ;) {
       const driver = await this.#established(successor, ended);
       const resubmission = driver.resubmissionFrom(this.#former);
       const records = new InheritedRecords(this.#predecessor, memberId, note);

@@ -82,7 +82,7 @@ export class Trial {
   /** Simplifies a failing pair until every simpler pair passes. */
   shrink(pair: OrderPair, simplerThan = withoutOneOrCloser): OrderPair {
     let smallest = pair;
-    for (let smaller: OrderPair | undefined = pair; smaller !== undefined; ) {
+    for (let smaller: OrderPair | undefined = pair; smaller !== undefined;) {
       smallest = smaller;
       smaller = simplerThan(smallest).find((simpler) => this.fails(simpler));
     }

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { frameOf } from '../../../../src/tools/terminal/frame.js';
 import { KEYMAP, SHOP_KEYMAP } from '../../../../src/tools/terminal/keymap.js';
 import { lineWidth, plainText } from '../../../../src/tools/terminal/line.js';
@@ -228,7 +228,7 @@ describe('the ordering screen, seen', () => {
     const some = fc.array(fc.constantFrom(...keys, 'x', '日', '7'), { maxLength: 40 });
     const customer = await Customer.enter();
     const { state } = customer;
-    fc.assert(
+    await fc.assert(
       fc.property(size, some, fc.boolean(), (terminal, pressedKeys, isHeld) => {
         customer.state = update(state, { kind: 'resized', size: terminal }).state;
         customer.isHeld = isHeld;

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { pounds, readPounds } from '../../../../src/tools/shop/money.js';
 
 describe('money', () => {
@@ -25,8 +25,8 @@ describe('money', () => {
     }
   });
 
-  it('is read as it is shown', () => {
-    fc.assert(
+  it('is read as it is shown', async () => {
+    await fc.assert(
       fc.property(fc.nat({ max: 99_999_999 }), (pence) => {
         expect(readPounds(pounds(pence))).to.equal(pence);
       }),
