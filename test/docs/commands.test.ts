@@ -78,9 +78,9 @@ const STARTS = ['docs/start/install.md', 'docs/start/quick-start.md'];
 
 describe('versions on the pages', () => {
   it('are those of package.json', () => {
-    const [, node = ''] = /^>=(\d+\.\d+)/.exec(manifest.engines.node) ?? [];
+    const [, node = ''] = /^>=(\d+)/.exec(manifest.engines.node) ?? [];
     for (const page of ['README.md', 'CONTRIBUTING.md', ...STARTS]) {
-      const told = [...read(page).matchAll(/Node (\d+\.\d+) or newer/g)].map((match) => match[1]);
+      const told = [...read(page).matchAll(/Node (\d+) or newer/g)].map((match) => match[1]);
       expect(told, page).to.deep.equal([node]);
     }
   });

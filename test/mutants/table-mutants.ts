@@ -159,7 +159,7 @@ export const TABLE_MUTANTS: readonly Mutant[] = [
     ],
     test: {
       file: 'test/world/queries/watched-ranges.test.ts',
-      title: 'old and new list, and of a joined row, in memory',
+      title: 'and of a joined row, in',
     },
   },
   {

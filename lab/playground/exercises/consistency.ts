@@ -1,5 +1,6 @@
 /** Exercises for chapter 4: causal reads, fresh reads and conflicting writes. */
 
+import { compareNames } from '../../../src/base/ids.js';
 import { HOURS, STARS } from '../actions.js';
 import { REPLICAS } from '../cast.js';
 import { listOf, writeTimeText } from '../notation.js';
@@ -68,7 +69,7 @@ const fresh: Exercise = {
       [[first, second], [third]],
     ] as const);
     return {
-      introduction: `Gossip is off. Ann has changed her ${old}★ to ${latest}★, and ${listOf(holders.toSorted())} stored that. Bob’s front end reaches only ${listOf(reached.toSorted())}.`,
+      introduction: `Gossip is off. Ann has changed her ${old}★ to ${latest}★, and ${listOf(holders.toSorted(compareNames))} stored that. Bob’s front end reaches only ${listOf(reached.toSorted(compareNames))}.`,
       prompt: 'What will Bob get from a fresh read?',
       features: ['timestamps', 'diagram'],
       isSparse: true,

@@ -1,6 +1,6 @@
 /** Exercises for chapter 6: majorities, and what an election keeps. */
 
-import { nameOf } from '../../../src/base/ids.js';
+import { compareNames, nameOf } from '../../../src/base/ids.js';
 import { orderedIn } from '../../../src/log/forced-log.js';
 import { REPLICAS } from '../cast.js';
 import { listOf } from '../notation.js';
@@ -21,7 +21,7 @@ const majority: Exercise = {
     const [alone, one, other] = shuffled(random, REPLICAS);
     const reached = random.pick([[alone], [alone], [one], [one, other]] as const);
     return {
-      introduction: `${alone} is cut off from its peers. Bob’s front end reaches only ${listOf(reached.toSorted())}. Bob rates the film, and then asks for a ticket.`,
+      introduction: `${alone} is cut off from its peers. Bob’s front end reaches only ${listOf(reached.toSorted(compareNames))}. Bob rates the film, and then asks for a ticket.`,
       prompt: 'Which of his two requests will succeed?',
       features: ['timestamps', 'diagram', 'order'],
       cast: BOB_ALONE,

@@ -14,6 +14,8 @@ const COMMANDS = { retire: async () => retireCommand, unsettled: async () => uns
 /** A branch reports a change to the office within this time (rule K11). */
 const REPORT_MS = 7000;
 
+const textOf = (stream: PassThrough): string => String(stream.read(stream.readableLength) ?? '');
+
 interface Listed {
   readonly id: string;
   readonly operation: string;
@@ -88,7 +90,7 @@ export class Operator {
     const line = [command, '--frontend', 'office:7100', ...words];
     const status = await world.until(runCommandLine(COMMANDS, line, surroundings as Surroundings));
     host.vanish();
-    if (status !== 0) throw new Error(`hearsay ${line.join(' ')}: ${stderr.read()}`);
-    return { out: String(stdout.read()).trim(), warnings: String(stderr.read() ?? '') };
+    if (status !== 0) throw new Error(`hearsay ${line.join(' ')}: ${textOf(stderr)}`);
+    return { out: textOf(stdout).trim(), warnings: textOf(stderr) };
   }
 }

@@ -91,7 +91,7 @@ export function withOffice(plain: Service): Service {
         ordering: 'forced',
         args: TRANSACTION,
         apply(db, { steps, isDeclined }) {
-          const reads = transact(db as MergedDatabase<typeof tables>, steps);
+          const reads = transact(db, steps);
           return isDeclined ? refuse(DECLINED) : reads;
         },
       },

@@ -72,10 +72,12 @@ export class RotatingFile {
 
   #open(): RotatingFileStream {
     const { path, maxBytes = 16 * 1024 * 1024 } = this.#init;
-    const older = `${path.slice(0, -parse(path).ext.length)}.1${parse(path).ext}`;
-    keepOthersOutOf(older);
+    const { ext } = parse(path);
+    const nameOf = (index: number | null): string =>
+      index === null ? path : `${path.slice(0, -ext.length)}.${index}${ext}`;
+    keepOthersOutOf(nameOf(1));
     const options = { size: `${maxBytes}B`, rotate: 1, mode: readyToAppend(path) } as const;
-    const stream = createStream((index) => (index ? older : path), options);
+    const stream = createStream(nameOf, options);
     return stream.on('error', (error) => this.#fail(error));
   }
 

@@ -116,7 +116,13 @@ export class WebSocketTransport implements Transport {
       webSocket.once('unexpected-response', (_, response) => {
         response.once('readable', () => {
           rejectIfProxyFailed(null);
-          reject(this.#refusal(remote + parsed.path, response.statusCode, String(response.read())));
+          reject(
+            this.#refusal(
+              remote + parsed.path,
+              response.statusCode,
+              String(response.read(response.readableLength)),
+            ),
+          );
           webSocket.terminate();
         });
       });

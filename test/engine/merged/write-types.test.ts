@@ -69,7 +69,8 @@ const service = defineService({
         db.patch('tasks', args, changes);
         db.patch('tasks', args, { label: null });
         db.put('tasks', args.note ? { ...args, remark: '' } : { ...args, label: '' });
-        db.put<'tasks'>('tasks', args as Key & Record<string, unknown>);
+        const open: Key & Record<string, unknown> = args;
+        db.put<'tasks'>('tasks', open);
         db.remove('lists', { list: args.list });
         saveAny(db, args);
         db[args.note ? 'put' : 'ensure']('tasks', args);

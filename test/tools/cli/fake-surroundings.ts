@@ -13,7 +13,7 @@ class Kept extends PassThrough {
   isTTY = false;
 
   get text(): string {
-    return String(this.read() ?? '');
+    return String(this.read(this.readableLength) ?? '');
   }
 }
 

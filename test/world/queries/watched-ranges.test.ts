@@ -146,7 +146,8 @@ describe('watched ranges', function () {
   afterEach(() => world.close());
 
   for (const usesPages of [false, true]) {
-    it(`repeat the queries of a row's old and new list, and of a joined row, ${usesPages ? 'on pages' : 'in memory'}`, async () => {
+    const storage = usesPages ? 'on pages' : 'in memory';
+    it(`repeat the queries of a row's old and new list, and of a joined row, ${storage}`, async () => {
       await start({ usesPages: () => usesPages });
       const shown = await watchLists('tasks', 4);
       expect(await write('put', { id: 7, list: 1 })).to.deep.equal([1]);
