@@ -62,6 +62,7 @@ describe('a forced update', function () {
   it('also executes at a replica with its clock an hour ahead', () =>
     inScenes(SEEDS, { replicas: 2, tuning: { resultTtlMs: 60_000 } }, async (scene) => {
       for (const backup of scene.without(scene.primary)) backup.stepClock(HOUR_MS);
+      await scene.world.run(2000);
       const caller = await scene.caller();
       for (const value of [1, 2, 3]) ended(await scene.world.until(put(caller, value)), 'updated');
       await scene.expectPromisesKept(readCell);
