@@ -31,6 +31,8 @@ export const withLoggedLeftovers = (
 export function asServiceFile<Module>(load: () => Promise<Module>): Promise<Module> {
   guardOwnProcess();
   installDateFollower();
+  // Loading this module creates a promise that never settles. As the service's work, it would keep the async hook on for ever.
+  process.getBuiltinModule('node:stream/web');
   const { onUncaught } = logTo(STDERR);
   return runAs({ part: LOADING, operation: null, onUncaught, created: null }, load);
 }
