@@ -268,7 +268,7 @@ export const BRANCH_MUTANTS: readonly Mutant[] = [
     about: 'a store never asks whether a branch still has its done updates',
     wrappers: [
       wrap<typeof losses>('src/offline/sending/loss-check.ts', {
-        LossCheck: (real) => override(real, { isDue: false }),
+        LossCheck: (real) => override(real, { isDue: false, advance() {} }),
       }),
     ],
     test: { file: DEAD_DISK, title: 'in their order' },

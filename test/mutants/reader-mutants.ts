@@ -60,6 +60,6 @@ export const READER_MUTANTS: readonly Mutant[] = [
           answer.outcome.kind === 'long' || real(answer, wanted),
       }),
     ],
-    test: { file, title: 'is as fresh as any other' },
+    test: { file: 'test/world/queries/long-queries.test.ts', title: 'its nearest replica lacks' },
   },
 ];

@@ -106,6 +106,16 @@ describe('a long query', () => {
     expect(runs).to.deep.equal([branch?.name]);
   });
 
+  it('sees a sale that its nearest replica lacks', async () => {
+    await start({ replicas: 5, frontends: 0, serves: true, tuning: { gossip: 'off' } });
+    for (const [index, { name }] of world.replicas.entries()) {
+      const client = await world.client([name], { user: name });
+      await world.until(ann.update('sell', {}));
+      const answer = ask('report', 1000, client, { consistency: 'fresh' });
+      expect(await world.until(answer)).to.equal(`${index + 1} fresh`);
+    }
+  });
+
   it('begins again at another replica if its replica dies', () =>
     forSeeds([1, 2, 3], async (seed) => {
       if (seed > 1) await world.close();
