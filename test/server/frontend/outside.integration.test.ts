@@ -127,7 +127,9 @@ describe('the world outside, by HTTP', () => {
       const message = 'the answer is larger than 65536 bytes';
       expect((await failureOf(outside.get(first.address, LONG_MS))).message).to.equal(message);
       second.behaviour = (_request, response) => {
-        const more = () => response.write('x'.repeat(1000), more);
+        const more = (error?: Error | null): void => {
+          if (!error) response.write('x'.repeat(1000), more);
+        };
         more();
       };
       expect((await failureOf(outside.get(second.address, LONG_MS))).message).to.equal(message);
