@@ -204,13 +204,11 @@ export const service = defineService({
       ordering: 'forced',
       predict: true,
       args: member,
-      // Otherwise whoever later takes that name could read the list. No user is ever deleted, so a check suffices.
+      // Otherwise whoever later takes that name could read the list.
       check: (db, guest) => (personOf(db, guest.user) ? undefined : refuse(REASONS.unknownUser)),
-      apply(db, guest, { user }) {
+      apply(db, guest) {
         const name = nameOf(db, guest.list);
         if (!name) return refuse(REASONS.noMembers);
-        // The rule has checked this too, but the caller may have been dismissed since.
-        if (!isMember(db, guest.list, user)) return refuse(REASONS.notShared);
         db.put('members', guest);
         return db.put('memberships', { ...guest, name });
       },
@@ -220,9 +218,8 @@ export const service = defineService({
       ordering: 'forced',
       predict: true,
       args: member,
-      apply(db, leaver, { user }) {
+      apply(db, leaver) {
         if (leaver.list === COMMON_LIST) return refuse(REASONS.noMembers);
-        if (!isMember(db, leaver.list, user)) return refuse(REASONS.notShared);
         if (membersOf(db, leaver.list).every((each) => each.user === leaver.user))
           return refuse(REASONS.lastMember);
         db.remove('members', leaver);

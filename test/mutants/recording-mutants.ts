@@ -9,6 +9,7 @@ import type * as neededRows from '../../src/engine/recorded/needed-rows.js';
 import type * as recordCall from '../../src/engine/execution/record-call.js';
 import type * as trialState from '../../src/engine/recorded/trial-state.js';
 import type * as trial from '../../src/engine/execution/try-forced.js';
+import type * as trialCheck from '../../src/engine/execution/trial-check.js';
 import type * as hide from '../../src/engine/releases/rollback/hide.js';
 import type * as order from '../../src/replica/order/order.js';
 import type * as migrator from '../../src/server/replica/state/migrator.js';
@@ -99,6 +100,17 @@ export const RECORDING_MUTANTS: readonly Mutant[] = [
       }),
     ],
     test: { file: 'test/world/forced/recorded-forced.test.ts', title: 'runs once in a crowd' },
+  },
+  {
+    id: 'check-precedes-trial',
+    rule: 'N10',
+    about: "a forced update's rule and check run only before its transaction",
+    wrappers: [
+      wrap<typeof trialCheck>('src/engine/execution/trial-check.ts', {
+        checkInTrial: () => () => null,
+      }),
+    ],
+    test: { file: 'test/world/forced/forced-checks.test.ts', title: 'lends one copy once' },
   },
   {
     id: 'saves-before-migration',

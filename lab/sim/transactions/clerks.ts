@@ -5,7 +5,7 @@ import type { Random } from '../../../src/base/random.js';
 import { asPerhapsLate } from '../../../src/base/text/missing-row.js';
 import type { Client, UpdateResult } from '../../../src/client/api.js';
 import type { World } from '../world.js';
-import { FORCED_TABLES, METHODS, type Step, type Transaction } from './office-service.js';
+import { FORCED_TABLES, METHODS, ODD, type Step, type Transaction } from './office-service.js';
 import type { SerialOracle } from './serial-oracle.js';
 
 const CLERKS = 3;
@@ -77,7 +77,8 @@ export class Clerks {
       steps,
       isDeclined: random.chance(1, 6),
     };
-    await this.#judge(args.tag, client.update('transact', args));
+    const operation = steps[0]?.floor === 0 ? 'transact' : 'transactIfEven';
+    await this.#judge(args.tag, client.update(operation, args));
   }
 
   /** Only a first step needs its row, because rule N9 lets an update edit a row that it has removed itself. */
@@ -133,8 +134,10 @@ export class Clerks {
       if (!this.#isAtRest) this.#world.features.add('transactions');
       return true;
     }
-    if (ending.code === 'REFUSED') this.#judgeRefusal(tag, ending.message);
-    else if (this.#isAtRest)
+    // The first run of a check precedes the log, so its refusal has no timestamp.
+    const isEarly = ending.message === ODD && ending.timestamp === null;
+    if (ending.code === 'REFUSED' && !isEarly) this.#judgeRefusal(tag, ending.message);
+    else if (this.#isAtRest && !isEarly)
       oracle.problems.push(`transactions: ${tag} met ${ending.code}: ${ending.message}`);
     else if (ending.definite) this.#failed.push(tag);
     return false;
@@ -144,6 +147,7 @@ export class Clerks {
   #judgeRefusal(tag: string, refusal: string): void {
     const expected = this.#oracle.outcomes.get(tag);
     const executed = expected && 'refusal' in expected ? expected.refusal : '';
+    if (refusal === ODD) this.#world.features.add('checks that refuse in a trial');
     const isUnsure = refusal !== executed && refusal === asPerhapsLate(executed, 'the primary');
     if (isUnsure && !this.#isAtRest) this.#world.features.add('unsure refusals');
     else this.#oracle.expectEqual(`the result of ${tag}`, { refusal }, expected);

@@ -25,6 +25,10 @@ const TRANSACTION = TAGGED.extend({ steps: z.array(STEP), isDeclined: z.boolean(
 export type Transaction = z.output<typeof TRANSACTION>;
 
 export const DECLINED = 'declined';
+export const ODD = 'the number of places is odd';
+
+/** The check of the second update refuses while the first step's table has an odd number of rows, which most concurrent writes change. */
+export const TRANSACTIONS = ['transact', 'transactIfEven'];
 
 /** Only desks count their uses. */
 export type Place = { floor: number; number: number; owner: string | null; uses?: number };
@@ -71,7 +75,7 @@ export function keysInOffice({ operation, args, result }: Change): WrittenKey[] 
   const hourOf = (tag: unknown): WrittenKey => ({ table: 'hours', key: { tag: String(tag) } });
   if (operation === 'workHour') return [hourOf(args['tag'])];
   if (operation === 'billHours') return (result as string[]).map(hourOf);
-  if (operation !== 'transact') return [];
+  if (!TRANSACTIONS.includes(operation)) return [];
   return (args as Transaction).steps
     .filter(({ method }) => method !== 'read')
     .map(({ method, table, floor, number }) => ({
@@ -82,18 +86,24 @@ export function keysInOffice({ operation, args, result }: Change): WrittenKey[] 
 
 export function withOffice(plain: Service): Service {
   const base = inputOfService(plain);
+  const transaction = {
+    ordering: 'forced',
+    args: TRANSACTION,
+    apply(db: Database, { steps, isDeclined }: Transaction) {
+      const reads = transact(db as MergedDatabase<typeof tables>, steps);
+      return isDeclined ? refuse(DECLINED) : reads;
+    },
+  } as const;
   return defineService({
     ...base,
     tables: { ...base.tables, ...tables },
     updates: {
       ...base.updates,
-      transact: {
-        ordering: 'forced',
-        args: TRANSACTION,
-        apply(db, { steps, isDeclined }) {
-          const reads = transact(db, steps);
-          return isDeclined ? refuse(DECLINED) : reads;
-        },
+      transact: transaction,
+      transactIfEven: {
+        ...transaction,
+        check: (db, { steps }) =>
+          placesIn(db, (steps[0] as Step).table).length % 2 === 1 ? refuse(ODD) : undefined,
       },
       workHour: { ordering: 'causal', args: TAGGED, apply: (db, key) => db.put('hours', key) },
       billHours: {

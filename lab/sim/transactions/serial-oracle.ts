@@ -13,10 +13,12 @@ import {
   DECLINED,
   FORCED_TABLES,
   hoursIn,
+  ODD,
   type Place,
   placesIn,
   type Step,
   type Transaction,
+  TRANSACTIONS,
 } from './office-service.js';
 
 type Tables = Readonly<Record<Step['table'], readonly Place[]>>;
@@ -78,13 +80,14 @@ export class SerialOracle {
 
   #onExecuted({ db, operation, args, result }: Execution): void {
     if (this.#isOver || result === undefined) return;
-    if (operation !== 'transact' && operation !== 'billHours') return;
+    const isBill = operation === 'billHours';
+    if (!isBill && !TRANSACTIONS.includes(operation)) return;
     const tag = args['tag'] as string;
     const outcome =
       result.kind === 'refused' ? { refusal: result.message } : { value: result.value };
-    const hours = operation === 'billHours' ? ((outcome.value ?? []) as string[]) : [];
+    const hours = isBill ? ((outcome.value ?? []) as string[]) : [];
     if (!this.outcomes.has(tag)) {
-      this.outcomes.set(tag, operation === 'transact' ? this.#run(args as Transaction) : outcome);
+      this.outcomes.set(tag, isBill ? outcome : this.#run(operation, args as Transaction));
       for (const hour of hours) this.#bill(hour, tag);
     }
     this.expectEqual(`the outcome of ${tag}`, outcome, this.outcomes.get(tag));
@@ -100,7 +103,9 @@ export class SerialOracle {
     else this.problems.push(`transactions: ${earlier} and ${tag} have both billed ${hour}`);
   }
 
-  #run({ steps, isDeclined }: Transaction): Outcome {
+  #run(operation: string, { steps, isDeclined }: Transaction): Outcome {
+    const isOdd = this.#tables[(steps[0] as Step).table].length % 2 === 1;
+    if (operation === 'transactIfEven' && isOdd) return { refusal: ODD };
     if (isDeclined) return { refusal: DECLINED };
     const reads: (readonly Place[])[] = [];
     let tables = this.#tables;

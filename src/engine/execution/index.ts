@@ -13,6 +13,7 @@ export { asServiceFile, withLoggedLeftovers } from './leftover-log.js';
 export { containLeftovers, titleOf } from './leftovers.js';
 export { callTimeOf, expectFitting, isRecordedBy, recordCall } from './record-call.js';
 export { StatementWarnings } from './statement-warnings.js';
+export { checkInTrial } from './trial-check.js';
 export type { Tried } from './try-forced.js';
 export {
   isUnchanged,

@@ -84,10 +84,8 @@ export function containLeftovers(
       if (call.refusal === undefined) return found;
       throw new HearsayError('REFUSED', failureText(call.refusal.cause ?? call.refusal));
     },
-    check: (db, operation, args, user, claims) =>
-      complete(withRule('check'), operation, () =>
-        service.check(db, operation, args, user, claims),
-      ),
+    check: (db, operation, ...rest) =>
+      complete(withRule('check'), operation, () => service.check(db, operation, ...rest)),
     query: (db, operation, args, user, claims, around) =>
       complete(withRule('run'), operation, () =>
         service.query(db, operation, args, user, claims, around),

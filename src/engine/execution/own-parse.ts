@@ -1,14 +1,9 @@
 /** Lets each build judge and apply its own parse of a forced call, whatever build the front end has (rule N16). */
 
-import type { Claims } from '../../base/claims.js';
-import { HearsayError } from '../../base/errors.js';
 import { isSame } from '../../base/json/same-values.js';
 import type { UpdateBody } from '../../log/record.js';
 import { asSent, hasSentArguments, isParsedBy } from '../../log/update-form.js';
-import type { Database } from '../../platform/ports/database.js';
-import { copyArguments } from '../../wire/arguments.js';
 import type { Arguments } from '../../wire/messages.js';
-import { withoutMark } from '../../wire/random-mark.js';
 import type { Service } from '../service/define.js';
 import { appliedArguments } from '../recorded/applied-arguments.js';
 
@@ -45,20 +40,5 @@ export class OwnParse {
   /** Returns the arguments for the primary's `apply`, or null if the body has them. Throws HearsayError INVALID. */
   forTrial(body: UpdateBody): Arguments | null {
     return hasSentArguments(body) ? this.insteadOf(body.args, asSent(body)) : null;
-  }
-
-  /**
-   * Runs the rule and the check on the result of `forTrial`, and returns whether it has run any. Throws HearsayError if they
-   * refuse, and what they throw.
-   */
-  judge(db: Database, body: UpdateBody, args: Arguments): boolean {
-    const service = this.#service;
-    const { operation, user, trial } = body;
-    // The service's rule counts as a check.
-    if (!service.operations.some((each) => each.name === operation && each.hasCheck)) return false;
-    const claims = trial?.claims === undefined ? undefined : (JSON.parse(trial.claims) as Claims);
-    const refusal = service.check(db, operation, copyArguments(withoutMark(args)), user, claims);
-    if (refusal !== undefined) throw new HearsayError('REFUSED', refusal.refused);
-    return true;
   }
 }

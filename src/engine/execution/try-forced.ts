@@ -18,6 +18,7 @@ import type { UpdateBodies } from './update-bodies.js';
 import type { Supervisor } from '../limits/supervisor.js';
 import { encodeRefusal, withSharedTexts } from '../recorded/decision.js';
 import { expectFitting } from './record-call.js';
+import { checkInTrial, type Rejected } from './trial-check.js';
 import { type HomeRows, homeRowsOf } from '../recorded/homes.js';
 import type { DecisionTerms } from '../recorded/recording.js';
 import { TrialState, TriedUpdate } from '../recorded/trial-state.js';
@@ -41,10 +42,9 @@ export type Tried = {
   readonly homeRows?: HomeRows | undefined;
 } & (
   | { readonly kind: 'done' | 'refused'; readonly decision: string }
-  /** The update must come again after a quorum read: it edits a row that is missing here, reads a causal table, or is judged here. */
-  | { readonly kind: 'missing-row' | 'causal-read' | 'stale-check' }
-  /** This build's schema, rule or check rejects what another build has accepted. */
-  | { readonly kind: 'invalid'; readonly message: string }
+  /** The update must come again after a quorum read: it edits a row that is missing here, or reads a causal table. */
+  | { readonly kind: 'missing-row' | 'causal-read' }
+  | Rejected
 );
 
 const TOO_SLOW = `it exceeded the limit of ${LIMITS.recordingMs} ms for a forced update, which applyMs cannot raise; look for an endless loop, add an index, or split the update`;
@@ -70,11 +70,13 @@ export function tryForced(
       const isAfterRead = body.trial?.isAfterRead === true;
       const tried = new TriedUpdate(trial, body, isAfterRead);
       const declined = begin(init, body, tried);
-      if (declined !== null) return void outcomes.push(declined);
+      if (declined !== null) return void outcomes.push({ restsOnState: false, ...declined });
       tried.save();
-      const { decision, ending } = tryOne(init, body, tried);
+      const run = tryOne(init, body, tried);
       const { restsOnState } = tried;
       if (tried.lacksQuorumRead) return void outcomes.push({ kind: 'causal-read', restsOnState });
+      if ('kind' in run) return void outcomes.push({ restsOnState, ...run });
+      const { decision, ending } = run;
       if (ending === 'missing-row') {
         // The waiting writes of an earlier update may create the row.
         if (outcomes.length > 0 && !restsOnState) return;
@@ -108,12 +110,12 @@ export function tryForced(
   ];
 }
 
-/** Sets an update's limits, and parses and judges its arguments (rule N16). Returns null if `apply` may run. */
+/** Sets an update's limits, and parses its arguments (rule N16). Returns null if they are valid. */
 function begin(
-  { service, database, supervisor, bodies, problems }: TrialInit,
+  { service, supervisor, bodies, problems }: TrialInit,
   body: UpdateBody,
   tried: TriedUpdate,
-): Tried | null {
+): Rejected | null {
   const { operation } = body;
   // A primary that is silent for longer loses its role, and the next primary would try the same update.
   supervisor.allowUpdate(
@@ -122,18 +124,12 @@ function begin(
     Math.min(service.limitsOf(operation).applyMs, LIMITS.recordingMs),
   );
   try {
-    return supervisor.limit(() => {
-      const args = bodies.ownParse.forTrial(body);
-      tried.ownArguments = args ?? body.args;
-      const isJudgedHere = args !== null && bodies.ownParse.judge(database, body, args);
-      // The primary may lack a write that the first check has seen, such as a revoked right.
-      const isStale = isJudgedHere && body.trial?.isAfterRead !== true;
-      return isStale ? { kind: 'stale-check', restsOnState: false } : null;
-    });
+    tried.ownArguments = supervisor.limit(() => bodies.ownParse.forTrial(body)) ?? undefined;
+    return null;
   } catch (error) {
     if (error instanceof FatalError) throw error;
     if (!(error instanceof HearsayError)) problems.tellFault(operation, error);
-    return { kind: 'invalid', message: failureText(error), restsOnState: false };
+    return { kind: 'invalid', message: failureText(error) };
   }
 }
 
@@ -141,7 +137,7 @@ function tryOne(
   { widerTables, terms, service, database, supervisor, rounded, problems }: TrialInit,
   body: UpdateBody,
   tried: TriedUpdate,
-): Run {
+): Run | Rejected {
   const { recording, name } = service;
   const { operation, args, trial } = body;
   const { statements } = tried;
@@ -152,23 +148,16 @@ function tryOne(
     importMs: terms.importMs,
     ...contextOf(body),
   };
+  const decide = (): ReturnType<typeof recording.decide> =>
+    recording.decide(database, operation, args, context, statements, trial !== undefined, tried);
   try {
     const decision = supervisor.limitWithValues(database, () =>
-      during(context, () =>
-        rounded.withoutRounding(() =>
-          recording.decide(
-            database,
-            operation,
-            args,
-            context,
-            statements,
-            trial !== undefined,
-            tried,
-          ),
-        ),
+      rounded.withoutRounding(
+        () => checkInTrial(service, database, body, tried) ?? during(context, decide),
       ),
     );
     if (typeof decision !== 'string') {
+      if ('kind' in decision) return decision;
       const [message, issues] = [decision.missing, recording.issuesOf(decision.missing)];
       return {
         decision: encodeRefusal({ message, ...(issues && { issues }) }),

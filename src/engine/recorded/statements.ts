@@ -7,7 +7,7 @@ import { ReadJson } from '../merged/json-as-text.js';
 import { type Logging, TableWriter } from '../merged/table-writer.js';
 import type { MergedTables } from '../merged/tables.js';
 import type { MergedWrite } from '../merged/write.js';
-import type { LentDatabase } from '../guard/statement-guard.js';
+import type { BeforeRead, LentDatabase } from '../guard/statement-guard.js';
 import { loggedParameter, type LoggedStatement, parameterOf } from './decision.js';
 
 /** The `db` of an `apply` in a trial. Statements run, and writes to merged tables only join the list. */
@@ -15,16 +15,15 @@ export class StatementRecorder extends TableWriter implements Database {
   readonly readJson: ReadJson;
   readonly #db: LentDatabase;
   readonly #statements: LoggedStatement[];
-  readonly #beforeRead: (tables: readonly string[]) => void;
+  readonly #beforeRead: BeforeRead;
 
-  /** `beforeRead` gets the tables outside `schema.forced` that the next statement of a forced `apply` reads. */
   constructor(
     db: LentDatabase,
     tables: MergedTables,
     statements: LoggedStatement[],
     writes: MergedWrite[],
     logging: Logging,
-    beforeRead: (tables: readonly string[]) => void = () => {},
+    beforeRead: BeforeRead = () => {},
   ) {
     super(
       tables,
@@ -62,8 +61,8 @@ export class StatementRecorder extends TableWriter implements Database {
 
   /** A writing statement runs at once, because its caller may never iterate. So does a read that later writes could change. */
   walk(sql: string): Iterable<readonly SqlValue[]> {
-    const { writes, trialReads } = this.#db.analyse(sql, []);
-    return writes || trialReads.length > 0 ? this.arrays(sql, []) : this.#db.walk(sql);
+    const { writes, causalReads } = this.#db.analyse(sql, []);
+    return writes || causalReads.length > 0 ? this.arrays(sql, []) : this.#db.walk(sql);
   }
 
   #noted<Result>(
@@ -73,11 +72,11 @@ export class StatementRecorder extends TableWriter implements Database {
     run: () => Result,
   ): Result {
     // A mistake must throw before the statement is recorded, because a replay would not fail.
-    const { writes, trialReads, written } = this.#db.analyse(sql, params, asObjects);
-    if (trialReads.length > 0) {
-      this.#beforeRead(trialReads);
+    const { writes, causalReads, written } = this.#db.analyse(sql, params, asObjects);
+    if (causalReads.length > 0) {
+      this.#beforeRead(causalReads);
       const rows = run();
-      if (asObjects) this.readJson.note(trialReads, rows as SqlRow | SqlRow[] | undefined);
+      if (asObjects) this.readJson.note(causalReads, rows as SqlRow | SqlRow[] | undefined);
       return rows;
     }
     if (!writes) return run();

@@ -1,5 +1,5 @@
 /**
- * The merged writes of the primary's trial (rule N10). A write runs only once an `apply` reads, so updates that only
+ * The merged writes of the primary's trial (rule N10). A write runs only once an update reads, so updates that only
  * write cost no further statement.
  */
 
@@ -9,6 +9,7 @@ import { compareStamps, type Stamp, stampText } from '../../timestamp/stamp.js';
 import type { UpdateBody } from '../../log/record.js';
 import { isOrphan } from '../merged/references/orphans.js';
 import { missingAmong, parentsNeededBy } from '../merged/references/parents.js';
+import type { MergedTables } from '../merged/tables.js';
 import { duplicateAfter, mayDuplicate, type UniqueList } from '../merged/unique.js';
 import {
   type MergedWrite,
@@ -22,6 +23,10 @@ import { type LoggedStatement, writerOf } from './decision.js';
 import { missingIn, needsIn, refusalOfOrphan } from './needed-rows.js';
 
 type Writer = Pick<UpdateBody, 'stamp' | 'session' | 'digest'>;
+
+/** Whether a causal update can write one of these tables, none of which is in `schema.forced`. */
+export const includesCausal = (declared: MergedTables, read: readonly string[]): boolean =>
+  read.some((table) => declared.get(table)?.isForced !== true);
 
 export class TrialState {
   readonly db: StatementDatabase;
@@ -75,10 +80,10 @@ export class TriedUpdate {
   readonly writes: MergedWrite[] = [];
   /** The writing SQL statements, which have run. */
   readonly statements: LoggedStatement[] = [];
-  /** `apply` has read a table outside `schema.forced`, or has written a declared forced table. */
+  /** The rule, the check or `apply` has read a table outside `schema.forced`, or `apply` has written a declared forced table. */
   restsOnState = false;
   readsCausal = false;
-  /** What `apply` gets in place of the logged arguments (rule N16). */
+  /** This build's parse, if it differs from the logged arguments (rule N16). */
   ownArguments: UpdateBody['args'] | undefined;
   /** The home that those arguments name (rule Q1). */
   home: string | undefined;
@@ -107,7 +112,7 @@ export class TriedUpdate {
     return this.#run > 0 || this.statements.length > 0;
   }
 
-  /** Whether `apply` has begun to read a causal table without a quorum read. Its outcome then does not count. */
+  /** Whether the update has begun to read a causal table without a quorum read. Its outcome then does not count. */
   get lacksQuorumRead(): boolean {
     return this.readsCausal && !this.#isAfterRead;
   }

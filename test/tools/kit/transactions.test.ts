@@ -2,6 +2,9 @@
 
 import { expect } from 'chai';
 import { playService } from '../../../lab/own-service/play.js';
+import { z } from 'zod';
+import { refuse } from '../../../src/base/refusal.js';
+import { defineService } from '../../../src/engine/service/define.js';
 import type { Random } from '../../../src/base/random.js';
 import { checkConvergence } from '../../../src/tools/kit/check-convergence.js';
 import { library } from '../../engine/recorded/library-service.js';
@@ -40,6 +43,30 @@ describe('checkConvergence with transactions', function () {
     const { forced, reorderings } = await checkConvergence(library, { histories: 4, makeUpdate });
     expect(Math.min(forced, reorderings)).to.be.above(10);
   });
+
+  for (const ordering of ['forced', 'causal'] as const) {
+    it(`${ordering === 'forced' ? 'trusts' : 'distrusts'} the check of a ${ordering} update`, async () => {
+      const desk = defineService({
+        name: 'desk',
+        tables: { loans: { key: { id: z.string() } } },
+        queries: { loans: { args: z.object({}), run: (db) => db.all('SELECT id FROM loans') } },
+        updates: {
+          lend: {
+            ordering: ordering as 'forced',
+            args: z.object({}),
+            check: (db) => (db.get('SELECT 1 FROM loans') ? refuse('it is out') : undefined),
+            apply: (db, _args, { id }) => db.put('loans', { id }),
+          },
+        },
+      });
+      const outcome = await checkConvergence(desk, {
+        histories: 4,
+        makeUpdate: () => ({ operation: 'lend', args: {}, user: 'ann' }),
+        promises: { 'one loan': (ask) => ask('loans', {}, 'ann').length <= 1 },
+      }).then(() => 'no failure', String);
+      expect(outcome).to.include(ordering === 'forced' ? 'no failure' : 'one loan');
+    });
+  }
 
   it('shrinks a broken promise to the updates that the transaction has read', async () => {
     const error = await checkConvergence(library, {

@@ -1,6 +1,7 @@
 /** Records an update of a history, as its front end or the primary would (rules N2, N6, N9 and N10). */
 
 import { assert } from '../../../base/assert.js';
+import { NO_CLAIMS } from '../../../base/claims.js';
 import { during, isReturnedRefusal, type RunContext } from '../../../engine/contract/index.js';
 import { timeOfStamp } from '../../../engine/environment/index.js';
 import {
@@ -9,8 +10,8 @@ import {
   TriedUpdate,
   withSharedTexts,
 } from '../../../engine/recorded/index.js';
-import { expectFitting } from '../../../engine/execution/index.js';
-import type { Recording } from '../../../engine/service/index.js';
+import { checkInTrial, expectFitting } from '../../../engine/execution/index.js';
+import type { Service } from '../../../engine/service/define.js';
 import type { UpdateBody } from '../../../log/record.js';
 import type { StateDatabase } from '../../../platform/ports/database.js';
 import { laterStamp, ZERO_STAMP } from '../../../timestamp/stamp.js';
@@ -25,7 +26,7 @@ export interface Recorded {
 
 /** With `needsRows`, the edit of a missing row has no body. Throws what `apply` throws. */
 export function record(
-  recording: Recording,
+  service: Service,
   database: StateDatabase,
   history: History,
   update: HistoryUpdate,
@@ -38,22 +39,27 @@ export function record(
     .reduce((later, { stamp }) => laterStamp(later, partsOfStamp(stamp).stamp), ZERO_STAMP);
   const writer = { ...partsOfStamp(update.stamp), digest: '' };
   const tried = new TriedUpdate(new TrialState(database, latest), writer, true);
-  const body = loggedBody(recording, database, update, call, needsRows, tried);
+  const body = loggedBody(service, database, update, call, needsRows, tried);
   return { body, readsCausal: tried.readsCausal };
 }
 
 function loggedBody(
-  recording: Recording,
+  service: Service,
   database: StateDatabase,
-  { user, id, stamp, ordering, clockAheadMs = 0 }: HistoryUpdate,
+  { user, id, stamp, ordering, sent, claims = NO_CLAIMS, clockAheadMs = 0 }: HistoryUpdate,
   call: UpdateBody,
   needsRows: boolean,
   tried: TriedUpdate,
 ): UpdateBody | null {
+  const { recording } = service;
   const { operation, args } = call;
   const context = { user, id, stamp, calledAtMs: clockAheadMs + timeOfStamp(stamp) };
   const body = { ...call, ...partsOfStamp(stamp), digest: '' };
   try {
+    if (ordering === 'forced' && sent !== undefined) {
+      const trial = { claims: JSON.stringify(claims) };
+      if (checkInTrial(service, database, { trial, ...body }, tried) !== null) return null;
+    }
     return during(context, () => {
       if (ordering === 'forced')
         return decided(recording, database, body, context, needsRows, tried);
@@ -73,7 +79,7 @@ function loggedBody(
 }
 
 function decided(
-  recording: Recording,
+  recording: Service['recording'],
   database: StateDatabase,
   body: UpdateBody,
   context: RunContext,
