@@ -29,8 +29,8 @@ export const LIMITS = {
   /** A write time's lead over the members' median clock. Beyond: INVALID. */
   stampAheadMs: 60_000,
   /**
-   * The downtime or sleep that a replica believes while it hears no member; `--max-downtime` sets it. Beyond: write times
-   * continue from the data, with a warning.
+   * The downtime or sleep that a replica believes while it hears no member; `--max-downtime` sets it. Beyond: the replica
+   * rejects updates as INVALID.
    */
   downtimeMs: 35 * 86_400_000,
   /** A token. Identity providers add kilobytes of claims. Beyond: rejected. */

@@ -80,7 +80,7 @@ export interface MemberStatus extends ProcessVersions {
   readonly counted: boolean | null;
   /** How far the member's clock is ahead of the median of all members' clocks; null if it hears no other member. */
   readonly clockAheadMs: number | null;
-  /** If not 0, the member hears no other member, and dates updates so many ms before its own clock. */
+  /** If not 0, the member hears no other member, and the time that it trusts is so many ms before its own clock. */
   readonly clockDoubtedMs?: number;
   /** If above 0, new causal updates end as EXPIRED here: the oldest write time it accepts is so many ms ahead. */
   readonly floorAheadMs?: number;

@@ -309,6 +309,26 @@ describe('a store whose cluster was restored', function () {
       40 * DAY_MS,
     ));
 
+  it('gives an update the present time after a replica has doubted the date', () =>
+    acrossRestore(
+      [async (scene) => (await scene.client()).update('sell', TEA), takeBackup],
+      async (scene, device) => {
+        const { replicas, frontends, scheduler } = scene.world;
+        for (const host of [...frontends, ...replicas]) await host.crash();
+        for (const host of [...replicas.slice(0, 1), ...frontends]) await host.start();
+        const tab = await scene.open({ device });
+        const id = await tab.store.update('sell', TEA);
+        await scene.becomes('a rejection', () =>
+          String(tab.store.status.get().error).includes('--max-downtime'),
+        );
+        for (const host of replicas.slice(1)) await host.start();
+        expect(await tab.store.outcome(id)).to.include({ outcome: 'done' });
+        expect(tab.sentUpdates.at(-1)?.stamp.physicalMs).to.be.closeTo(scheduler.wallMs(), 60_000);
+        expect((await scene.item()).sold).to.equal(2);
+      },
+      40 * DAY_MS,
+    ));
+
   it('reports the losses from before a logout, of which it has kept no contents', () =>
     acrossRestore(
       [

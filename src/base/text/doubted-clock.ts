@@ -6,10 +6,9 @@ const DAY_MS = 86_400_000;
 
 /** `aheadMs` is the clock's lead over the time that the replica uses. */
 export function doubtedClockNote(name: string, aheadMs: number): string {
-  const side = aheadMs > 0 ? 'before' : 'after';
-  const doubt = `${name} dates updates ${span(Math.abs(aheadMs))} ${side} its clock, which no member confirms`;
   if (aheadMs < 0)
-    return `${doubt}; they may still be dated too early: connect a member, or set the clock right`;
+    return `${name} dates updates ${span(-aheadMs)} after its clock, which no member confirms; they may still be dated too early: connect a member, or set the clock right`;
+  const doubt = `${name} distrusts its clock, which is ${span(aheadMs)} ahead of its last known time`;
   // A day to spare covers the age of the data, and the time until the restart.
   const flag = ` with --max-downtime ${Math.ceil(aheadMs / DAY_MS) + 1}d`;
   return `${doubt}; connect a member, set the clock right, or if it is right, restart ${name}${flag}`;

@@ -29,7 +29,7 @@ import { numberedIn, weightOf } from '../../log/update-log.js';
 import { VectorTimestamp } from '../../timestamp/vector-timestamp.js';
 import type { Objection, Offer } from '../interface/events.js';
 import { acknowledgeAt } from './acknowledge.js';
-import { clockDoubtedMs, trustedTime } from './retention/clocks.js';
+import { clockDoubtedMs, isTimeUnknown, trustedTime } from './retention/clocks.js';
 import { whyOriginsAreFull } from './membership/closed-origins.js';
 import { whyLogIsFull } from './compaction.js';
 import { afterPredecessor, lacksPredecessor } from './followers.js';
@@ -157,8 +157,8 @@ function addRecord({ log }: GossipState, draft: Draft, position: number): void {
 }
 
 function objectionTo(turn: Turn, offer: Offer, wallMs: number): Objection | undefined {
-  const ahead = stampAhead(turn, offer.body, wallMs);
-  if (ahead !== null) return { code: 'INVALID', message: ahead };
+  const untrusted = untrustedStamp(turn, offer.body, wallMs);
+  if (untrusted !== null) return { code: 'INVALID', message: untrusted };
   const old = stampTooOld(turn, offer.body);
   return old === null ? offer.objection : { code: 'EXPIRED', message: old };
 }
@@ -216,13 +216,15 @@ export const sentBefore = ({ session, n }: Pick<UpdateId, 'session' | 'n'>): str
 
 /**
  * Rejects a stamp that is ahead of both the trusted time and all applied stamps, else returns null. Applying it
- * would push the stamps of all sessions ahead. `wallMs` is the clock when the update arrived.
+ * would push the stamps of all sessions ahead. Rejects every stamp while the time is unknown, because the update could be
+ * dated months too early (rule A31). `wallMs` is the clock when the update arrived.
  */
-export function stampAhead(
+export function untrustedStamp(
   { state, nowMs }: Turn,
   { stamp }: UpdateBody,
   wallMs: number,
 ): string | null {
+  if (isTimeUnknown(state, nowMs)) return `${STAMP_IS} from ${inDoubt(state, nowMs)}`;
   const { physicalMs } = stamp;
   const timeMs = trustedTime(state, nowMs, wallMs);
   const isAhead = physicalMs > timeMs + LIMITS.stampAheadMs;
@@ -231,9 +233,12 @@ export function stampAhead(
   const doubtedMs = clockDoubtedMs(state, nowMs);
   // After a clock that is behind, the present may be any time later.
   if (doubtedMs < 0 || physicalMs <= timeMs + doubtedMs + LIMITS.stampAheadMs)
-    return `${STAMP_IS} ${ahead} s ahead of ${TIME_IN_DOUBT}: ${doubtedClockNote(state.self.name, doubtedMs)}`;
+    return `${STAMP_IS} ${ahead} s ahead of ${inDoubt(state, nowMs)}`;
   return `${STAMP_IS} ${ahead} s ahead of ${state.self.name}'s clock; correct the client's clock`;
 }
+
+const inDoubt = (state: GossipState, nowMs: number): string =>
+  `${TIME_IN_DOUBT}: ${doubtedClockNote(state.self.name, clockDoubtedMs(state, nowMs))}`;
 
 /** Rejects a stamp below this replica's floor, because what the update would undo may be forgotten (rule A32). */
 export function stampTooOld({ state, nowMs }: Turn, { stamp }: UpdateBody): string | null {

@@ -88,29 +88,38 @@ describe('a branch', function () {
     expect(await status()).not.to.match(/clock/);
   });
 
-  for (const [side, errorMs, doubt] of [
-    ['behind', -8 * YEAR_MS, /br-1 dates updates \d+ days after its clock/],
-    ['ahead', 8 * YEAR_MS, /br-1 dates updates \d+ days before its clock/],
-  ] as const) {
-    it(`continues from its data while its clock is years ${side} and its link is down`, async () => {
-      await start();
-      await night(errorMs);
-      expect(await sell()).to.equal(0);
-      await scene.cutOff('br-1');
-      await night(0);
-      expect(await sell()).to.equal(NIGHT_HOURS);
-      await world.run(60_000);
-      await sell();
-      expect((times.at(-1) ?? 0) - (times.at(-2) ?? 0)).to.be.within(60_000, 70_000);
-      expect(await status()).to.match(doubt);
-      scene.reconnect('br-1');
-      await world.run(3 * HEARD_MS);
-      expect(await sell()).to.equal(0);
-      expect(await status()).not.to.match(doubt);
-      const office = await scene.clientAt('rm-1');
-      expect((await world.until(office.query('times'))).value).to.deep.equal(times);
-    });
-  }
+  it('sells with a clock that is years ahead, but only with its link', async () => {
+    await start();
+    await night(8 * YEAR_MS);
+    expect(await sell()).to.equal(0);
+    await scene.cutOff('br-1');
+    await night(0);
+    expect(await sell().catch(String)).to.include('br-1 distrusts its clock');
+    scene.reconnect('br-1');
+    await world.run(3 * HEARD_MS);
+    expect(await sell()).to.equal(0);
+    expect(await status()).not.to.include('distrusts');
+  });
+
+  it('continues from its data while its clock is years behind and its link is down', async () => {
+    const doubt = /br-1 dates updates \d+ days after its clock/;
+    await start();
+    await night(-8 * YEAR_MS);
+    expect(await sell()).to.equal(0);
+    await scene.cutOff('br-1');
+    await night(0);
+    expect(await sell()).to.equal(NIGHT_HOURS);
+    await world.run(60_000);
+    await sell();
+    expect((times.at(-1) ?? 0) - (times.at(-2) ?? 0)).to.be.within(60_000, 70_000);
+    expect(await status()).to.match(doubt);
+    scene.reconnect('br-1');
+    await world.run(3 * HEARD_MS);
+    expect(await sell()).to.equal(0);
+    expect(await status()).not.to.match(doubt);
+    const office = await scene.clientAt('rm-1');
+    expect((await world.until(office.query('times'))).value).to.deep.equal(times);
+  });
 
   it("uses the members' time while it waits to rejoin", async () => {
     await start(3);

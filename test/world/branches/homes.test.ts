@@ -98,6 +98,18 @@ describe('a home', function () {
     await expectNumbers('br-1', [1, 2, 3, 4, 5, 6, 7, 8, 9, 10]);
   });
 
+  it('decides nothing without the link while its clock shows more downtime than it believes', async () => {
+    await start();
+    await stocked('br-1', 10);
+    await scene.cutOff('br-1');
+    for (const site of world.sites) site.stepClock(40 * 86_400_000);
+    await scene.restart('br-1');
+    expect(await sell(await scene.clientAt('br-1'))).to.equal('INVALID');
+    scene.reconnect('br-1');
+    await world.run(10_000);
+    expect(await sell(await scene.clientAt('br-1'))).to.equal(1);
+  });
+
   it('gives each retry the first outcome: after a kill, from a snapshot, and at other sites', async () => {
     await start({ replicas: 3, branches: 2, snapshotEvery: 2 });
     const client = await stocked('br-1', 1);

@@ -72,7 +72,7 @@ describe('a shop without a link', () => {
   const status = async (): Promise<string> =>
     statusTable('shop', await world.until((await world.client([SHOP])).status()));
 
-  const warnings = (): string[] => world.said.filter((line) => line.includes('dates updates'));
+  const warnings = (): string[] => world.said.filter((line) => line.includes('distrusts'));
 
   async function priceAtOffice(): Promise<unknown> {
     const office = await world.client(['rm-1'], { user: 'till' });
@@ -116,18 +116,26 @@ describe('a shop without a link', () => {
     });
   }
 
-  it('warns after a season, with the remedy, until it hears a member', async () => {
-    await start();
-    await closeFor(90 * 24 - 1);
-    expect(await setPrice(SHOP, 1)).to.equal(90 * 24 - 1);
-    const warning = /rm-3 dates updates 90 days before its clock.* --max-downtime 91d/;
-    expect(await status()).to.match(warning);
-    expect(warnings()).to.have.length(1).and.to.match(warning);
-    mend(world, LINKS);
-    await world.run(3 * HEARD_MS);
-    expect(await setPrice(SHOP, 2)).to.equal(0);
-    expect(await status()).not.to.match(/clock/);
-  });
+  for (const [pause, pauseFor] of [
+    ['closed', closeFor],
+    ['slept', (hours: number) => (skip(hours), world.run(HEARD_MS))],
+  ] as const) {
+    it(`rejects updates after it has ${pause} for a season, with the remedy, until it hears a member`, async () => {
+      await start();
+      await pauseFor(90 * 24 - 1);
+      const warning = /rm-3 distrusts its clock, which is 90 days ahead.* --max-downtime 91d/;
+      const error = await setPrice(SHOP, 1).catch((thrown) => thrown);
+      expect(error).to.include({ code: 'INVALID', definite: true });
+      expect(error.message).to.match(warning);
+      expect(await status()).to.match(warning);
+      expect(warnings()).to.have.length(1).and.to.match(warning);
+      mend(world, LINKS);
+      await world.run(3 * HEARD_MS);
+      expect(await priceAtOffice()).to.include({ price: 0 });
+      expect(await setPrice(SHOP, 2)).to.equal(0);
+      expect(await status()).not.to.match(/clock/);
+    });
+  }
 
   it('believes a season with that remedy, but not a year', async () => {
     await start({ maxDowntimeMs: 91 * 24 * HOUR_MS });
@@ -135,19 +143,23 @@ describe('a shop without a link', () => {
     expect(await setPrice(SHOP, 1)).to.equal(0);
     world.replica(SHOP).stepClock(365 * 24 * HOUR_MS);
     await closeFor(0);
-    expect(await setPrice(SHOP, 2)).to.equal(0);
-    expect(await status()).to.include('365 days before its clock');
+    expect(await setPrice(SHOP, 2).catch(String)).to.include('365 days ahead');
+    world.replica(SHOP).stepClock(-365 * 24 * HOUR_MS);
+    await world.run(HEARD_MS);
+    expect(await setPrice(SHOP, 3)).to.equal(0);
   });
 
-  it('takes no clock for a sleep that the members have found wrong', async () => {
-    await start();
-    mend(world, LINKS);
-    world.replica(SHOP).stepClock(3 * HOUR_MS);
-    await world.run(3 * HEARD_MS);
-    cut(world, LINKS, 100);
-    await world.run(HEARD_MS);
-    expect(await setPrice(SHOP, 1)).to.equal(0);
-  });
+  for (const hours of [3, 365 * 24]) {
+    it(`takes no clock for a sleep that the members have found ${hours} h ahead`, async () => {
+      await start();
+      mend(world, LINKS);
+      world.replica(SHOP).stepClock(hours * HOUR_MS);
+      await world.run(3 * HEARD_MS);
+      cut(world, LINKS, 100);
+      await world.run(HEARD_MS);
+      expect(await setPrice(SHOP, 1)).to.equal(0);
+    });
+  }
 
   it('keeps all updates working after it has believed a date that is a week ahead', async () => {
     await start();

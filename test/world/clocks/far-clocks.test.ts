@@ -90,10 +90,13 @@ describe('a clock that is far off', function () {
       await write('set');
       cut(world, links, 100);
       await step(machine, byMs);
-      expect(await write('set')).to.equal(1);
+      // A clock that is ahead may be right after a long sleep.
+      const outcome = byMs > 0 ? 'INVALID' : 1;
+      expect(await write('set').catch(({ code }) => code)).to.equal(outcome);
       await restart('rm-2');
-      expect(await write('set')).to.equal(1);
+      expect(await write('set').catch(({ code }) => code)).to.equal(outcome);
       await step(machine, -byMs);
+      expect(await write('set')).to.equal(1);
       mend(world, links);
       await world.run(2 * HEARD_MS);
       await expectUnharmed();

@@ -53,6 +53,11 @@ export function clockDoubtedMs(state: GossipState, nowMs: number): number {
   return heardOffsets(state).length > 0 ? 0 : wallAt(state, nowMs) - trustedTime(state, nowMs);
 }
 
+/** Whether the clock shows more downtime or sleep than this replica believes. If that clock is right, the trusted time is far behind. */
+export const isTimeUnknown = (state: GossipState, nowMs: number): boolean =>
+  (state.time.agreedOffsetMs === null || state.time.isClockConfirmed) &&
+  clockDoubtedMs(state, nowMs) > state.tuning.maxDowntimeMs;
+
 /** Returns the time that a member reports to a branch, or 0 while the member doubts its clock (rule K10). */
 export const timeForBranch = (state: GossipState, nowMs: number): number =>
   clockDoubtedMs(state, nowMs) === 0 ? trustedTime(state, nowMs) : 0;
