@@ -169,6 +169,23 @@ describe('a release that could lose values', function () {
       expect(members.rowsAt('rm-3', 'rows')).to.deep.equal([{ id: 1, stock: 2, note: 'nuts' }]);
     });
 
+    for (const [words, majority] of [
+      ['the earlier', EARLIER],
+      ['the same', LATER],
+    ] as const)
+      it(`replaces the unseen row of a cut-off site, if the majority runs ${words} build`, async () => {
+        members = await Members.start(majority, 3);
+        const { world } = members;
+        const links = between(['rm-3'], ['rm-1', 'rm-2']);
+        cut(world, links, null);
+        await members.release('rm-3', LATER);
+        await members.put('rm-3', 'rows', { id: 1, stock: 1, note: 'nuts' });
+        await members.put('rm-1', 'rows', { id: 1, stock: 2 });
+        mend(world, links);
+        await world.run(10_000);
+        expect(members.rowsAt('rm-3', 'rows')).to.deep.equal([{ id: 1, stock: 2, note: '' }]);
+      });
+
     for (const operation of ['put', 'force']) {
       it(`keeps the new column during a rollout (${operation})`, async () => {
         members = await Members.start(EARLIER, 3);
