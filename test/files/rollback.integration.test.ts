@@ -3,13 +3,17 @@
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { mock as spies } from 'node:test';
+import { setImmediate } from 'node:timers/promises';
 import { expect } from 'chai';
 import { z } from 'zod';
 import { inputOfService } from '../../src/engine/service/define.js';
 import { openSqlDatabase } from '../../src/engine/sqlite/sql-database.js';
 import { defineService, describeFile } from '../../src/index.js';
+import { hashIn } from '../../src/server/files/file-ids.js';
 import { FollowedUpdates } from '../../src/server/files/followed-updates.js';
 import { NamedFiles } from '../../src/server/files/named-files.js';
+import { type Ask, pageOf, replyOf } from '../../src/server/files/pieces.js';
+import { Upkeep } from '../../src/server/files/upkeep.js';
 import { RealScheduler } from '../../src/platform/runtime/system.js';
 import type { FilesContext } from '../../src/server/replica/components.js';
 import { withoutFiles } from '../../src/server/replica/files-part.js';
@@ -52,6 +56,70 @@ describe('the files of an undone release', function () {
     expect(await runCommand('backup', backup, '--frontend', back.url)).to.include({ status: 0 });
     expect(await runCommand('restore', backup, '--data', restored)).to.include({ status: 0 });
     await expectStored((await start({ service: WITH, dataDir: restored, replicas: 1 })).ann, blob);
+  });
+
+  it('reach each new member of the earlier build, and a backup there', async () => {
+    const [dataDir, restored, backup] = [newFolder(), newFolder(), join(newFolder(), 'backup')];
+    await (await start({ service: WITHOUT, dataDir, replicas: 1 })).cluster.close();
+    const forward = await start({ service: WITH, dataDir, replicas: 1 });
+    const blob = await add(forward.ann);
+    await forward.cluster.close();
+    const { cluster, ann, url } = await start({ service: WITHOUT, dataDir, replicas: 1 });
+    await cluster.addReplica();
+    await untilAllHave(ann, 1);
+    await cluster.retire('rm-1');
+    expect(await runCommand('backup', backup, '--frontend', url)).to.include({ status: 0 });
+    await cluster.close();
+    await expectStored((await start({ service: WITH, dataDir, replicas: 1 })).ann, blob);
+    expect(await runCommand('restore', backup, '--data', restored)).to.include({ status: 0 });
+    await expectStored((await start({ service: WITH, dataDir: restored, replicas: 1 })).ann, blob);
+  });
+
+  describe('at a member that copies them', () => {
+    const idOf = (digit: string): string => `${digit.repeat(64)}-${'0'.repeat(32)}-1`;
+    const [early, late] = [idOf('a'), idOf('b')];
+
+    /** The other members list both files once `listing` resolves. */
+    function member(listing: Promise<unknown>) {
+      const named = { ids: new Set(), spareHashes: new Set([hashIn(early)]) };
+      const sought: string[] = [];
+      const ask: Ask = async ({ action, id }) => {
+        if (action === 'read') sought.push(id);
+        if (action !== 'list') return replyOf('missing');
+        await listing;
+        return pageOf([early, late], id);
+      };
+      const notes = { moves: new Map(), isErased: () => false };
+      const nothing = async (): Promise<void> => {};
+      const shelf = {
+        ...{ ids: new Set(), folder: { ids: new Set() }, notes },
+        ...{ listBucket: nothing, removeErased: nothing, isInBucket: nothing },
+      };
+      const state = { membership: { configuration: { members: [] } } };
+      const context = { init: {}, loop: { nowMs: () => 1 }, state };
+      const upkeep = new Upkeep(context as never, { shelf, named, ask, erase: nothing } as never);
+      return { upkeep, named, sought };
+    }
+
+    it('delay a retirement until the other members have listed them', async () => {
+      const listing = Promise.withResolvers<void>();
+      const { upkeep } = member(listing.promise);
+      const round = upkeep.advance('1');
+      await setImmediate();
+      expect(upkeep.isCopying).to.equal(true);
+      listing.resolve();
+      await round;
+      expect(upkeep.isCopying).to.equal(false);
+    });
+
+    it('are fetched at once if their row arrives after that list', async () => {
+      const { upkeep, named, sought } = member(Promise.resolve());
+      await upkeep.advance('1');
+      expect(sought).to.deep.equal([early]);
+      named.spareHashes.add(hashIn(late));
+      await upkeep.advance('1');
+      expect(sought).to.deep.equal([early, late]);
+    });
   });
 
   it('cost a forced update a query only while the service has a file column', async () => {

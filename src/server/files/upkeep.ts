@@ -45,7 +45,8 @@ export class Upkeep {
   #peers = '';
   #connectedAtMs = 0;
   #isFetching = false;
-  #seeksSpare = false;
+  /** The other members' files that this member lacks, and that no spare value has named yet. Null until they are listed. */
+  #elsewhere: Set<string> | null = null;
 
   constructor(context: FilesContext, init: UpkeepInit) {
     this.#context = context;
@@ -55,8 +56,11 @@ export class Upkeep {
     this.#dueMs = { round: 0, erasures: 0, search: 0, listing: 0, hour };
   }
 
-  /** Whether the first round is still reading the rows, or files wait to be fetched. */
+  /** Whether the first round is still reading the rows, or files wait to be listed or fetched. */
   get isCopying(): boolean {
+    const { named } = this.#init;
+    const lacksList = this.#elsewhere === null && named.spareHashes.size > 0;
+    if (lacksList && this.#context.init.branch !== true) return true;
     return this.#dueMs.search === 0 || this.wanted.size > 0 || this.#isFetching;
   }
 
@@ -134,7 +138,7 @@ export class Upkeep {
       for (const id of this.#mover.sources) if (!shelf.ids.has(id)) this.wanted.add(id);
       if (shelf.bucket) for (const id of shelf.folder.ids) this.wanted.add(id);
       due.search = nowMs + SEARCH_MS;
-      this.#seeksSpare = true;
+      this.#elsewhere = null;
     }
     if (this.#sought !== named.ids)
       for (const id of named.ids)
@@ -142,7 +146,7 @@ export class Upkeep {
     this.#sought = named.ids;
     // One failing file must not hold back the others.
     const failures: unknown[] = [];
-    if (this.#seeksSpare) await this.#seekSpare().catch((error: unknown) => (failures[0] = error));
+    await this.#seekSpare().catch((error: unknown) => (failures[0] = error));
     for (const id of [...this.wanted]) {
       if (this.#context.loop.isStopped) return;
       // An offer that arrives meanwhile adds the file again.
@@ -157,12 +161,13 @@ export class Upkeep {
     if (failures.length > 0) throw failures[0];
   }
 
-  /** Only the other members' lists have the ids of the files that spare values name. */
+  /** Only the other members' lists have the ids of the files that spare values name. Such a value may arrive after the list. */
   async #seekSpare(): Promise<void> {
     const { shelf, named, ask } = this.#init;
-    for (const id of named.spareHashes.size === 0 ? [] : await listFiles(ask))
-      if (!shelf.ids.has(id) && named.spareHashes.has(hashIn(id))) this.wanted.add(id);
-    this.#seeksSpare = false;
+    if (named.spareHashes.size === 0) return;
+    this.#elsewhere ??= new Set((await listFiles(ask)).filter((id) => !shelf.ids.has(id)));
+    for (const id of this.#elsewhere)
+      if (named.spareHashes.has(hashIn(id)) && this.#elsewhere.delete(id)) this.wanted.add(id);
   }
 
   async #fetch(id: string): Promise<void> {

@@ -143,7 +143,7 @@ export async function runReplica(options: ReplicaOptions, init: RunInit): Promis
 function componentsOf(
   options: ReplicaOptions,
   { name, service, sinks, components }: Adapters,
-  { files, loopDelay, readers }: Resources,
+  { filesPart, loopDelay, readers }: Resources,
   meter: ReplicaMeter | null,
 ): LifecycleComponents {
   const { data } = options;
@@ -154,7 +154,7 @@ function componentsOf(
     measureDisk: () => (data === null ? null : spaceOfReplica(join(data, name))),
     ...stateStorage(options, (warning, topic) => sinks.sink.say('warn', warning, topic)),
     service,
-    filesPart: files?.partOf,
+    filesPart,
     watchdog: threadWatchdog(),
     readers,
     arithmetic: isBuiltIn(options.service) ? undefined : new Arithmetic(service),

@@ -199,7 +199,7 @@ export interface FilesContext extends ReplicaContext {
 }
 
 export interface FilesPart extends DriverPart {
-  readonly report?: () => FilesReport;
+  readonly report?: (() => FilesReport) | undefined;
 }
 
 export function identityOf(init: ReplicaInit, { membership }: SnapshotState): ReplicaIdentity {

@@ -1,4 +1,4 @@
-/** What a replica's driver knows of files. The work is in `server/files`, which only a service with a file column starts. */
+/** What a replica's driver knows of files. The work is in `server/files`, which starts only if the replica has files to keep. */
 
 import type { FilesPart, ReplicaContext } from './components.js';
 import type { PeerLag } from '../../base/peer-lag.js';
