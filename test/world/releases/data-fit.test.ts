@@ -67,9 +67,16 @@ describe('a start on rows of another declaration', () => {
     expect(await members.release('rm-1', withColumn(1, text), 'crash')).to.match(/^refused: /);
   });
 
+  it('refuses a renamed value that no row has, because the other member may still write it', async () => {
+    members = await Members.start(roles('owner', 'viewer'));
+    expect(await members.release('rm-1', roles('owner', 'guest'))).to.match(
+      /^refused: .*allows 'viewer' in rows.value.* still write.*CONVERT/,
+    );
+  });
+
   it('only warns of a retired value, and of a return to a list that has run here', async () => {
     members = await Members.start(roles('a', 'b'));
-    await members.release('rm-1', roles('a', 'c'));
+    await members.release('rm-1', roles('a', 'b', 'c'));
     await members.put('rm-1', 'rows', { id: 'ann', value: 'c' });
     expect(await members.release('rm-1', roles('a', 'b'))).to.match(/^warn .*"ann"/);
     expect(await members.release('rm-1', roles('a', 'b'))).to.equal('');
@@ -79,6 +86,7 @@ describe('a start on rows of another declaration', () => {
 
   it('only warns if another member runs the build already', async () => {
     members = await Members.start(roles('owner', 'viewer'));
+    await members.release('rm-2', roles('owner', 'viewer', 'guest'));
     await members.release('rm-2', roles('owner', 'guest'));
     await members.put('rm-1', 'rows', { id: 'ann', value: 'viewer' });
     expect(await members.release('rm-1', roles('owner', 'guest'))).to.match(/^warn .*"ann"/);

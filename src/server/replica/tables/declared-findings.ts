@@ -100,7 +100,7 @@ function findingOf(
     cause: `CHANGED COLUMN: ${title} ${words}`,
     risk: `this build may misread ${rows ?? 'the rows that other builds still write'}`,
     remedy: misfit.remedy,
-    refuses: rows !== null && isCertain && !isRunning && previous !== null,
+    refuses: isCertain && !isRunning && previous !== null,
   };
 }
 
