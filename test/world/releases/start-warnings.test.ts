@@ -74,6 +74,10 @@ describe('a start', () => {
       });
     const theme = z.object({ theme: z.enum(['dark', 'light']), font: z.string().optional() });
     const alerts = theme.extend({ alerts: z.boolean().default(true) });
+    function tree(size: z.ZodType): z.ZodType {
+      const node: z.ZodType = z.object({ size, children: z.lazy(() => z.array(node)) });
+      return z.array(node);
+    }
     const CHANGES: Record<string, [z.ZodType, z.ZodType, string?]> = {
       'a new default': [theme, alerts, 'settings.alerts is newly required'],
       'a field that was optional': [theme, theme.required(), 'settings.font is newly required'],
@@ -97,7 +101,27 @@ describe('a start', () => {
         theme.extend({ font: z.int().optional() }),
         'settings.font accepts fewer',
       ],
-      'a new pattern': [z.array(z.string()), z.array(z.email()), 'settings[] accepts fewer'],
+      'a renamed optional field': [
+        theme,
+        theme.omit({ font: true }).extend({ typeface: z.string().optional() }),
+        'settings.typeface takes the place of font',
+      ],
+      'a longer tuple': [z.tuple([z.int()]), z.tuple([z.int(), z.int()]), 'settings accepts fewer'],
+      'a default in a named schema': [
+        z.array(theme),
+        z.array(alerts.meta({ id: 'alerts' })),
+        'settings[].alerts is',
+      ],
+      'a field of a recursive schema': [
+        tree(z.number()),
+        tree(z.int()),
+        'settings[].size accepts fewer',
+      ],
+      'a wider recursive schema': [tree(z.int()), tree(z.number())],
+      'a schema that loses its name': [z.array(theme.meta({ id: 'a/theme' })), z.array(theme)],
+      'a new pattern': [z.array(z.string()), z.array(z.email())],
+      'lower bounds': [z.array(z.string().max(9)), z.array(z.string().max(5)).max(3)],
+      'an optional item of a tuple': [z.tuple([z.int()]), z.tuple([z.int(), z.int().optional()])],
       'a removed field': [theme, theme.omit({ font: true })],
       'an optional field': [theme, theme.extend({ alerts: z.boolean().optional() })],
       'more values': [theme, theme.extend({ theme: z.string().nullable() })],
@@ -113,15 +137,30 @@ describe('a start', () => {
       'a help text': [theme, theme.describe('The look')],
     };
 
-    for (const [title, [before, after, warning]] of Object.entries(CHANGES)) {
-      it(`${warning === undefined ? 'is silent about' : 'warns once of'} ${title}`, async () => {
+    for (const [title, [before, after, refusal]] of Object.entries(CHANGES)) {
+      it(`${refusal === undefined ? 'is silent about' : 'without rows, refuses'} ${title}`, async () => {
         await begin(people(before));
-        const said = await restart(people(after));
-        if (warning === undefined) expect(said).to.equal('');
-        else expect(said).to.include(`CHANGED COLUMN: people.${warning}`);
-        expect(await restart(people(after))).to.equal('');
+        const said = await restart(people(after)).catch((error: unknown) => `refused ${error}`);
+        if (refusal === undefined) expect(said).to.equal('');
+        else
+          expect(said)
+            .to.match(/^refused .*CONVERT/)
+            .and.include(`COLUMN: people.${refusal}`);
       });
     }
+
+    it('accepts a conversion, which also gives a late write the new form', async () => {
+      world = await startWorld({ service: people(theme), replicas: 1, frontends: 1 });
+      const sql = `ALTER TABLE people CONVERT settings FROM JSON TO JSON
+        USING json_insert(settings, '$.alerts', json('true')) ELSE '{"theme":"dark","alerts":false}'`;
+      expect(await restart(people(alerts, { sql }))).to.equal('');
+      const client = await world.client([], { user: 'ann' });
+      await world.until(client.update('join', { value: { theme: 'light' } }));
+      await world.run(1000);
+      expect(world.replica('rm-1').database?.all('SELECT settings FROM people')).to.deep.equal([
+        { settings: '{"theme":"light","alerts":true}' },
+      ]);
+    });
 
     for (const usesPages of [false, true]) {
       it(`is refused, and leaves its ${usesPages ? 'pages' : 'snapshot'} to the earlier build`, async () => {
@@ -144,22 +183,25 @@ describe('a start', () => {
       });
     }
 
-    it('only warns if no row misfits, or if the replica has run that schema before', async () => {
-      await begin(people(theme));
-      expect(await restart(people(alerts))).to.include('warn rm-1: CHANGED COLUMN');
+    it('only warns of a rollback, but refuses the same schema in a later version', async () => {
+      await begin(people(theme.required()));
       await restart(people(theme));
       const client = await world.client([], { user: 'ann' });
       await world.until(client.update('join', { value: { theme: 'dark' } }));
-      expect(await restart(people(alerts))).to.match(/^warn .* a stored row with no alerts/);
+      expect(await restart(people(theme.required(), { sql: '' })).catch(String)).to.include(
+        'the data are unchanged',
+      );
+      expect(await restart(people(theme.required()))).to.match(
+        /^warn .* a stored row with no font/,
+      );
     });
 
     it('follows renames', async () => {
       await begin(people(theme));
       const sql =
         'ALTER TABLE people RENAME COLUMN settings TO look; ALTER TABLE people RENAME TO users';
-      expect(await restart(people(alerts, { table: 'users', column: 'look', sql }))).to.include(
-        'users.look.alerts is',
-      );
+      const renamed = people(alerts, { table: 'users', column: 'look', sql });
+      expect(await restart(renamed).catch(String)).to.include('users.look.alerts is');
     });
 
     it('checks the rows of an earlier release, which has stored no shapes', async () => {
@@ -178,16 +220,6 @@ describe('a start', () => {
       const value = { price: 123456789.07 };
       await begin({ ...people(schema), objectColumns: [] }, 'join', { value });
       expect(await restart(people(schema, { sql: '' }))).to.equal('');
-    });
-
-    it('accepts a wider built-in format, but not another prefix', async () => {
-      const column = (offset: boolean, prefix: string) =>
-        z.object({ at: z.iso.datetime({ offset }), code: z.string().startsWith(prefix) });
-      await begin(people(column(false, 'a')));
-      expect(await restart(people(column(true, 'a')))).to.equal('');
-      expect(await restart(people(column(true, 'b'))).catch(String)).to.include(
-        'settings.code accepts fewer',
-      );
     });
 
     it('checks the rows if a removed field returns with another type', async () => {

@@ -2,57 +2,74 @@
 
 import { branchesOf, misfit, type Schema, shortfall } from '../../shared/signatures/schema.js';
 
-/** These formats are only names for a service's own pattern. */
-const OWN_PATTERNS: ReadonlySet<string> = new Set([
-  'regex',
-  'starts_with',
-  'ends_with',
-  'includes',
-]);
-
-/** Returns the branches of a union, also those of nested unions. */
-const leavesOf = (schema: Schema): readonly Schema[] =>
-  branchesOf(schema).flatMap((branch) => (branch === schema ? [branch] : leavesOf(branch)));
-
-/** Whether each value that `old` lists fits some branch of `next`. */
-const hasListedValues = (next: Schema, old: Schema): boolean =>
-  old.enum?.every((value) => misfit(next, {}, value) === null) === true;
-
-/** Describes why a value of `old` may not fit `next`, or returns null. An upgrade of zod may change the pattern of a format. */
-export function narrowing(next: Schema, old: Schema, path: string): string | null {
-  for (const [at, branch] of leavesOf(old).entries()) {
-    if (hasListedValues(next, branch)) continue;
-    const found = leavesOf(next).map((each) => narrowingOfBranch(each, branch, path));
-    if (!found.includes(null)) return found[at] ?? `${path} accepts fewer values`;
-  }
-  for (const [name, inner] of Object.entries(old.$defs ?? {})) {
-    const found = narrowing(next.$defs?.[name] ?? {}, inner, `${path}…`);
-    if (found !== null) return found;
-  }
-  return null;
+/** Returns the branches of a union, also those of nested unions and of references. `outer` ends a circle of references. */
+function leavesOf(schema: Schema, root: Schema, outer: readonly Schema[] = []): readonly Schema[] {
+  if (outer.includes(schema)) return [];
+  const name = schema.$ref?.slice('#/$defs/'.length).replaceAll('~1', '/').replaceAll('~0', '~');
+  const inner = name === undefined ? branchesOf(schema) : [root.$defs?.[name] ?? root];
+  if (name === undefined && inner[0] === schema) return inner;
+  return inner.flatMap((branch) => leavesOf(branch, root, [...outer, schema]));
 }
 
-function narrowingOfBranch(next: Schema, old: Schema, path: string): string | null {
-  const outline = { ...next, properties: undefined, items: undefined, $defs: undefined };
-  const isNew = (keyword: 'pattern' | 'format' | 'multipleOf'): boolean =>
-    next[keyword] !== undefined && next[keyword] !== old[keyword];
-  const isBuiltIn = next.format !== undefined && !OWN_PATTERNS.has(next.format);
-  if (
-    shortfall(outline, old) !== null ||
-    (isNew('pattern') && !isBuiltIn) ||
-    isNew('format') ||
-    isNew('multipleOf')
-  )
-    return `${path} accepts fewer values`;
+/**
+ * Describes why a value of `before` may lack the form of `after`, or returns null. The form is the types, the listed values and the fields.
+ * Bounds and patterns bind only new writes, as in any other column.
+ */
+export function narrowing(after: Schema, before: Schema, title: string): string | null {
+  const results = new Map<Schema, Map<Schema, string | null>>();
+  function compare(next: Schema, old: Schema, path: string): string | null {
+    const known = results.get(next) ?? new Map<Schema, string | null>();
+    results.set(next, known);
+    if (!known.has(old)) {
+      // A recursive schema meets this pair again.
+      known.set(old, null);
+      known.set(old, compareLeaves(leavesOf(next, after), leavesOf(old, before), path));
+    }
+    return known.get(old) ?? null;
+  }
+  function compareLeaves(anyOf: readonly Schema[], old: readonly Schema[], path: string) {
+    for (const [at, branch] of old.entries()) {
+      if (branch.enum?.every((value) => misfit({ anyOf }, {}, value) === null) === true) continue;
+      const found = anyOf.map((each) => narrowingOfBranch(each, branch, path, compare));
+      if (!found.includes(null)) return found[at] ?? `${path} accepts fewer values`;
+    }
+    return null;
+  }
+  return compare(after, before, title);
+}
+
+const leastItemsOf = ({ minItems, prefixItems }: Schema): number =>
+  minItems ?? prefixItems?.length ?? 0;
+
+const fieldOf = ({ properties = {}, additionalProperties }: Schema, name: string) =>
+  Object.hasOwn(properties, name) ? properties[name] : additionalProperties;
+
+const fieldsBeyond = (schema: Schema, other: Schema): [string, Schema][] =>
+  Object.entries(schema.properties ?? {}).filter(([name]) => fieldOf(other, name) === undefined);
+
+function narrowingOfBranch(
+  next: Schema,
+  old: Schema,
+  path: string,
+  compare: (next: Schema, old: Schema, path: string) => string | null,
+): string | null {
+  const outline = { type: next.type, enum: next.enum, const: next.const };
+  const isLongerTuple = next.prefixItems !== undefined && leastItemsOf(next) > leastItemsOf(old);
+  if (shortfall(outline, old) !== null || isLongerTuple) return `${path} accepts fewer values`;
   const required = next.required?.find((field) => old.required?.includes(field) !== true);
   if (required !== undefined) return `${path}.${required} is newly required or has a new default`;
-  const fields = Object.entries(old.properties ?? {});
-  const fieldOf = (name: string): Schema | undefined =>
-    next.properties?.[name] ?? next.additionalProperties;
+  // An optional field under a new name accepts every earlier object, and hides the earlier value.
+  for (const [lost, oldInner] of fieldsBeyond(old, next))
+    for (const [gained, inner] of fieldsBeyond(next, old))
+      if (compare(inner, oldInner, `${path}.${gained}`) === null)
+        return `${path}.${gained} takes the place of ${lost}`;
+  const itemOf = ({ prefixItems, items }: Schema, at: number) => prefixItems?.[at] ?? items;
   const parts = [
-    ...fields.map(([name, inner]) => [fieldOf(name), inner, `.${name}`] as const),
-    ...(next.prefixItems ?? []).map(
-      (inner, at) => [inner, old.prefixItems?.[at] ?? old.items, `[${at}]`] as const,
+    ...Object.entries(old.properties ?? {}).map(
+      ([name, inner]) => [fieldOf(next, name), inner, `.${name}`] as const,
+    ),
+    ...(next.prefixItems ?? old.prefixItems ?? []).map(
+      (_, at) => [itemOf(next, at), itemOf(old, at), `[${at}]`] as const,
     ),
     ...(next.allOf ?? []).map((inner, at) => [inner, old.allOf?.[at] ?? old, ''] as const),
     [next.items, old.items, '[]'] as const,
@@ -60,7 +77,7 @@ function narrowingOfBranch(next: Schema, old: Schema, path: string): string | nu
     [next.propertyNames, old.propertyNames, '.*'] as const,
   ];
   for (const [inner, oldInner, step] of parts) {
-    const found = inner && oldInner && narrowing(inner, oldInner, path + step);
+    const found = inner && oldInner && compare(inner, oldInner, path + step);
     if (found) return found;
   }
   return null;
