@@ -14,8 +14,7 @@ import type { Service } from '../service/define.js';
 /** Why an update gets no decision. */
 export type Rejected = {
   readonly message: string;
-} & /** The rule has denied the caller, or the check has thrown another error than a refusal. */
-(
+} /** The rule has denied the caller, or the check has thrown another error than a refusal. */ & (
   | { readonly kind: 'denied'; readonly code: ErrorCode }
   /** This build's schema, rule or check rejects what another build has accepted. */
   | { readonly kind: 'invalid' }

@@ -10,6 +10,8 @@ import type { MergedTables } from '../merged/tables.js';
 type Column = {
   readonly table: string;
   readonly column: string;
+  /** The identities of the table and the column (rule N4). */
+  readonly identity: string;
   /** The JSON Schema of the stored values. A field with a default is required there. */
   readonly shape: object;
   /** Returns `table.column` of an earlier version in lower case, or null if that name meant another column. */
@@ -29,6 +31,7 @@ export const objectColumnsOf = (tables: MergedTables, history: NameHistory): Obj
         JSON.parse(String(atPresent('', () => each.parse(value))));
       const keeps = (value: unknown): boolean =>
         orElse(() => isSame(rewritten(value), value), false);
-      return shape === null ? [] : { table, column, shape, nameAt, keeps };
+      const identity = `${history.identityOf(table)}.${history.identityOf(table, column)}`;
+      return shape === null ? [] : { table, column, identity, shape, nameAt, keeps };
     }),
   );

@@ -27,8 +27,12 @@ const SCHEMAS = {
   arithmetic: z.string(),
   /** The service's code at the latest start, and when a start last had other code than its predecessor (rule A35). */
   code: z.object({ digest: z.string(), changedAtMs: z.number().nullable() }),
-  /** The JSON Schema of each object column at the latest start, by `table.column` of that version (rule N18). */
-  'object-columns': z.object({ version: z.number(), shapes: z.record(z.string(), z.string()) }),
+  /** The JSON Schema of each object column at the latest start, by `table.column` of that version, and `all` that have run, by its identity (rule N18). */
+  'object-columns': z.object({
+    version: z.number(),
+    shapes: z.record(z.string(), z.string()),
+    all: z.record(z.string(), listOf(z.string())).optional(),
+  }),
   /** The tables and version at the latest accepted start, the tables that only other builds declare, and a mark for each declaration that has run (rule N18). */
   tables: z.object({
     declarations: DECLARATIONS,

@@ -6,6 +6,7 @@ import { Build } from '../../../lab/sim/releases/edits.js';
 import { tillService } from '../../../lab/sim/releases/till-service.js';
 import { defineService, type Service } from '../../../src/engine/service/define.js';
 import { startWorld, type World } from '../world.js';
+import { build } from './two-members.js';
 
 describe('a start', () => {
   let world: World;
@@ -221,6 +222,42 @@ describe('a start', () => {
       await begin({ ...people(schema), objectColumns: [] }, 'join', { value });
       expect(await restart(people(schema, { sql: '' }))).to.equal('');
     });
+
+    it('refuses a field that returns with another type, but not a new field of the old type', async () => {
+      const bare = theme.omit({ font: true });
+      await begin(people(theme));
+      await restart(people(bare));
+      expect(
+        await restart(people(bare.extend({ font: z.int().optional() }))).catch(String),
+      ).to.include('settings.font accepts fewer');
+      world.replica('rm-1').service = people(bare.extend({ nickname: z.string().optional() }));
+      await world.until(world.replica('rm-1').start());
+    });
+
+    it('refuses an undone column that returns in a narrower form', async () => {
+      const withLook = (look?: z.ZodType) =>
+        build(look ? 2 : 1, { rows: { key: { id: z.int() }, columns: look ? { look } : {} } });
+      await begin(withLook());
+      await restart(withLook(theme.optional()));
+      await restart(withLook());
+      expect(await restart(withLook(alerts.optional())).catch(String)).to.include('look.alerts is');
+    });
+
+    for (const [words, before, after, refusal] of [
+      ['a narrower object', theme, alerts, 'settings.alerts is newly required'],
+      ['a renamed value', z.enum(['open']), z.enum(['todo']), "allows 'open' in people.settings"],
+      ['a wider object', theme, theme.extend({ alerts: z.boolean().optional() }), ''],
+    ] as const) {
+      it(`${refusal ? 'refuses' : 'admits'} a joiner with ${words} than its donor's`, async () => {
+        await begin(people(before));
+        const joiner = Object.assign(world.addReplica(), { service: people(after, { sql: '' }) });
+        const error = await world.until(joiner.start()).then(() => '', String);
+        await world.run(10_000);
+        const reasons = [error, ...world.halted.splice(0)].join('');
+        if (refusal === '') expect(reasons).to.equal('');
+        else expect(reasons).to.include(refusal);
+      });
+    }
 
     it('checks the rows if a removed field returns with another type', async () => {
       await begin(people(theme), 'join', { value: { theme: 'dark', font: 'serif' } });

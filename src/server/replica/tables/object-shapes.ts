@@ -13,9 +13,14 @@ function leavesOf(schema: Schema, root: Schema, outer: readonly Schema[] = []): 
 
 /**
  * Describes why a value of `before` may lack the form of `after`, or returns null. The form is the types, the listed values and the fields.
- * Bounds and patterns bind only new writes, as in any other column.
+ * Bounds and patterns bind only new writes, as in any other column. With `isNext`, one release lies between the schemas, so a new field may rename a lost one.
  */
-export function narrowing(after: Schema, before: Schema, title: string): string | null {
+export function narrowing(
+  after: Schema,
+  before: Schema,
+  title: string,
+  isNext: boolean,
+): string | null {
   const results = new Map<Schema, Map<Schema, string | null>>();
   function compare(next: Schema, old: Schema, path: string): string | null {
     const known = results.get(next) ?? new Map<Schema, string | null>();
@@ -30,7 +35,7 @@ export function narrowing(after: Schema, before: Schema, title: string): string 
   function compareLeaves(anyOf: readonly Schema[], old: readonly Schema[], path: string) {
     for (const [at, branch] of old.entries()) {
       if (branch.enum?.every((value) => misfit({ anyOf }, {}, value) === null) === true) continue;
-      const found = anyOf.map((each) => narrowingOfBranch(each, branch, path, compare));
+      const found = anyOf.map((each) => narrowingOfBranch(each, branch, path, compare, isNext));
       if (!found.includes(null)) return found[at] ?? `${path} accepts fewer values`;
     }
     return null;
@@ -52,6 +57,7 @@ function narrowingOfBranch(
   old: Schema,
   path: string,
   compare: (next: Schema, old: Schema, path: string) => string | null,
+  mayRename: boolean,
 ): string | null {
   const outline = { type: next.type, enum: next.enum, const: next.const };
   const isLongerTuple = next.prefixItems !== undefined && leastItemsOf(next) > leastItemsOf(old);
@@ -59,7 +65,7 @@ function narrowingOfBranch(
   const required = next.required?.find((field) => old.required?.includes(field) !== true);
   if (required !== undefined) return `${path}.${required} is newly required or has a new default`;
   // An optional field under a new name accepts every earlier object, and hides the earlier value.
-  for (const [lost, oldInner] of fieldsBeyond(old, next))
+  for (const [lost, oldInner] of mayRename ? fieldsBeyond(old, next) : [])
     for (const [gained, inner] of fieldsBeyond(next, old))
       if (compare(inner, oldInner, `${path}.${gained}`) === null)
         return `${path}.${gained} takes the place of ${lost}`;
