@@ -7,11 +7,6 @@ import type { UpdateBody } from '../log/record.js';
 import { PHYSICAL_MAX_MS } from '../timestamp/stamp.js';
 import { checkArguments } from './arguments.js';
 
-export interface KeptUpdate extends UpdateBody {
-  /** The replica that listed this update knew the archive of ids (rule D14). The releases up to 0.4.0 did not. */
-  readonly isChecked?: boolean | undefined;
-}
-
 const text = z.string().max(LIMITS.stringLength);
 
 const UPDATES = z.array(
@@ -24,11 +19,12 @@ const UPDATES = z.array(
     args: z.record(z.string(), z.unknown()),
     user: text,
     writes: z.string().max(LIMITS.recordedBytes).optional(),
+    /** Releases 0.5.0 to 0.8.0 have stored this field. An unknown field would count as a damaged checksum. */
     isChecked: z.boolean().optional(),
   }),
 );
 
-export function parseKeptUpdates(json: string): KeptUpdate[] {
+export function parseKeptUpdates(json: string): UpdateBody[] {
   const { data } = UPDATES.safeParse(JSON.parse(json));
   if (data === undefined) throw new Error('it is not a list of updates');
   for (const { args } of data) checkArguments(args);

@@ -25,8 +25,6 @@ interface Listed {
 export class Operator {
   /** The sales that `hearsay unsettled` has listed. */
   readonly listed = new Set<string>();
-  /** The answer to a question on the terminal; null without a terminal. */
-  answer: string | null = null;
   readonly #world: World;
 
   constructor(world: World) {
@@ -77,10 +75,6 @@ export class Operator {
     const world = this.#world;
     const host = this.#newHost();
     const [stdin, stdout, stderr] = [new PassThrough(), new PassThrough(), new PassThrough()];
-    if (this.answer !== null) {
-      for (const stream of [stdin, stderr]) Object.assign(stream, { isTTY: true });
-      stdin.write(`${this.answer}\n`);
-    }
     const surroundings: Partial<Surroundings> = {
       ...{ stdin, stdout, stderr, environment: {}, scheduler: world.scheduler },
       connect: async () => host.client,

@@ -5,7 +5,6 @@
 
 import type { ByteSource, Spool } from '../../base/byte-source.js';
 import type { UpdateBody } from '../../log/record.js';
-import type { KeptUpdate } from '../../wire/kept-updates.js';
 import type { SegmentStore } from './segment-store.js';
 import type { Journal } from './journal.js';
 
@@ -62,6 +61,6 @@ export interface ReplicaStorage {
   /** Durably adds updates that no replica will execute, and returns their location. */
   keep(which: 'lost-forced', updates: readonly UpdateBody[]): Promise<string>;
   /** Reads the updates that were too old to resubmit (rule D13). Each identity inherits them. */
-  unsettled(): Promise<readonly KeptUpdate[]>;
-  saveUnsettled(updates: readonly KeptUpdate[]): Promise<void>;
+  unsettled(): Promise<readonly UpdateBody[]>;
+  saveUnsettled(updates: readonly UpdateBody[]): Promise<void>;
 }

@@ -34,7 +34,6 @@ import type { CoreLoop } from '../../platform/runtime/core-loop.js';
 import type { Links } from '../../platform/runtime/links.js';
 import type { RecentFaults } from '../../platform/runtime/recent-faults.js';
 import type { Service } from '../../engine/service/define.js';
-import type { KeptUpdate } from '../../wire/kept-updates.js';
 import type { Boot } from '../../wire/messages/membership.js';
 import type { Hello, MemberAddress } from '../../wire/messages.js';
 import type { ReplicaFlags } from '../flags.js';
@@ -158,8 +157,8 @@ export interface ReplicaInit extends ReplicaSettings {
   /** The donor of a rebuild that an earlier start accepted (rule C6). @default null */
   readonly rebuildsFrom?: MemberId | null;
   /** The stored updates that were too old to resubmit (rule D13). */
-  readonly unsettled?: readonly KeptUpdate[] | { readonly unreadable: string };
-  readonly saveUnsettled?: (updates: readonly KeptUpdate[]) => Promise<void>;
+  readonly unsettled?: readonly UpdateBody[] | { readonly unreadable: string };
+  readonly saveUnsettled?: (updates: readonly UpdateBody[]) => Promise<void>;
   /** The previous identity still accepts updates, which this identity logs before it takes over (rule D12). */
   readonly hasStandIn?: boolean;
   /** An earlier start, or the damage at this start, has ended this identity (rule L1). */

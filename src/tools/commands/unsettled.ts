@@ -10,7 +10,6 @@ import { argument, toggle, usageError } from '../../platform/flags/options.js';
 import { oneOf } from '../../platform/flags/values.js';
 import { command, JSON_OUTPUT } from '../cli/command.js';
 import { CLUSTER, printAnswer } from '../cli/reach.js';
-import { isConfirmed } from './confirmation.js';
 
 /** Characters of arguments on a screen; `--json` has all of them. */
 const SHOWN_LENGTH = 300;
@@ -62,12 +61,8 @@ export const unsettledCommand = command({
       if (id !== undefined && named.length === 0)
         throw new HearsayError('INVALID', `${id} is not in the list of "hearsay unsettled"`);
       const isOne = id !== undefined;
-      const confirm = async (): Promise<boolean> =>
-        json || isConfirmed('Resubmit them anyway?', surroundings);
       const chosen =
-        action === 'discard'
-          ? named
-          : await toResubmit(named, { isOne, includeMarked, warn, confirm });
+        action === 'discard' ? named : toResubmit(named, { isOne, includeMarked, warn });
       await settleUpdates(client, action, chosen);
       const settled = new Set(chosen.map((update) => update.id));
       const skipped = named.map((update) => update.id).filter((each) => !settled.has(each));
@@ -85,14 +80,13 @@ interface Choice {
   readonly isOne: boolean;
   readonly includeMarked: boolean;
   readonly warn: (line: string) => void;
-  readonly confirm: () => Promise<boolean>;
 }
 
 /** Leaves out the updates that cannot run again, and those that might take effect twice (rule D14). */
-async function toResubmit(
+function toResubmit(
   named: readonly HeldUpdate[],
-  { isOne, includeMarked, warn, confirm }: Choice,
-): Promise<HeldUpdate[]> {
+  { isOne, includeMarked, warn }: Choice,
+): HeldUpdate[] {
   const causal = named.filter(({ isForced }) => isForced !== true);
   if (causal.length < named.length) {
     const why = `${named.length - causal.length} forced updates cannot be resubmitted: repeat them through your application, and discard them here`;
@@ -100,17 +94,12 @@ async function toResubmit(
     warn(why);
   }
   if (isOne || includeMarked) return causal;
-  const chosen = causal.filter(({ effect }) => effect !== 'unknown');
+  const chosen = causal.filter(({ effect }) => effect === 'none');
   if (chosen.length < causal.length)
     warn(
       `${causal.length - chosen.length} updates stay listed, because they may have taken effect already: check your data, then discard or resubmit each by its id, or add --include-marked`,
     );
-  const unchecked = chosen.filter(({ effect }) => effect === undefined).length;
-  if (unchecked === 0) return chosen;
-  warn(
-    `${unchecked} updates were listed by an earlier release, which could not check whether they had taken effect already: check your data for doubles`,
-  );
-  return (await confirm()) ? chosen : chosen.filter(({ effect }) => effect === 'none');
+  return chosen;
 }
 
 function describe(update: HeldUpdate): string {

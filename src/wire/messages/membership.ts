@@ -220,7 +220,7 @@ export interface UnsettledUpdate {
   readonly timeMs: number;
   /** A forced update that a restore has lost. It can only be discarded (rule L6). */
   readonly isForced?: boolean | undefined;
-  /** Whether the update has taken effect by another path (rule D14). A release up to 0.4.0 omits it, and so may a branch for that release's list. */
+  /** Whether the update has taken effect by another path (rule D14). Only `none` proves that it has not. A forced update lacks this field. */
   readonly effect?: 'none' | 'unknown' | undefined;
 }
 

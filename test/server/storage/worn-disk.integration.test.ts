@@ -143,8 +143,10 @@ describe('the files of a replica on a worn disk', () => {
     expect(await readKeptUpdates(file).catch(String)).to.include(
       'number 1 does not match its checksum',
     );
-    writeFileSync(file, JSON.stringify(updates));
-    expect(await readKeptUpdates(file)).to.deep.equal(updates);
+    for (const edited of [updates, updates.map((each) => ({ ...each, isChecked: true }))]) {
+      writeFileSync(file, JSON.stringify(edited));
+      expect(await readKeptUpdates(file)).to.deep.equal(edited);
+    }
   });
 
   it('never return changed public keys, and read those of release 0.4.0', async () => {

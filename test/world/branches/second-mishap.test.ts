@@ -176,7 +176,7 @@ describe('a second mishap', function () {
       await scene.expectVisits(4);
     });
 
-    async function listAsEarlierRelease(): Promise<void> {
+    it('skips the list of release 0.4.0, which lacks what later releases have added', async () => {
       await world.until(shop.shutDown());
       const disk = shop.copyDisk() ?? expect.fail('no disk');
       shop.putBack({
@@ -185,28 +185,8 @@ describe('a second mishap', function () {
       });
       await world.until(shop.start());
       await world.run(10_000);
-    }
-
-    it('resubmits the list of an earlier release for a script, with a warning', async () => {
-      await listAsEarlierRelease();
-      const { out, warnings } = await resubmitAll();
-      expect(out).to.equal('3 resubmitted');
-      expect(warnings).to.include('3 updates were listed by an earlier release');
-    });
-
-    it('asks a person before it resubmits the list of an earlier release', async () => {
-      await listAsEarlierRelease();
-      operator.answer = 'no';
       expect((await resubmitAll()).out).to.equal('0 resubmitted');
-      operator.answer = 'yes';
-      expect((await resubmitAll()).out).to.equal('3 resubmitted');
-    });
-
-    it('skips the list of an earlier release if an earlier rejoin may have brought its sales', async () => {
-      await world.until((await scene.clientAt('rm-1')).retire(shop.name));
-      await rejoin();
-      await listAsEarlierRelease();
-      expect((await resubmitAll()).out).to.equal('0 resubmitted');
+      expect((await resubmitAll('--include-marked')).out).to.equal('3 resubmitted');
     });
   });
 

@@ -15,7 +15,6 @@ import { InheritedRecords, type Predecessor } from '../rejoin/inherited-records.
 import { readMetadata } from '../metadata.js';
 import type { RejoinNote } from '../rejoin/rejoin-note.js';
 import { type FormerIdentity, Interrupted, type Resubmission } from '../rejoin/resubmission.js';
-import { asChecked } from '../rejoin/unsettled.js';
 import type { LifecycleContext } from './context.js';
 import { type JoinWish, wishAfter } from './joined-identity.js';
 import { asksForRefill, type ClusterName } from './other-clusters.js';
@@ -183,7 +182,7 @@ export class Replacement {
       unreadable: records.countLost(resubmission.finalOf),
       historyFromMs: resubmission.isRefill ? predecessor.historyGap(resubmission.dropped) : null,
       keepUnsettled: async (updates) =>
-        storage.saveUnsettled([...(await storage.unsettled()), ...updates.map(asChecked)]),
+        storage.saveUnsettled([...(await storage.unsettled()), ...updates]),
     });
   }
 

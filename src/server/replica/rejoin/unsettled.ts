@@ -12,7 +12,6 @@ import { hasExecuted, isListed, stampToExceed, trustedTime } from '../../../repl
 import { compareStamps, nextStamp } from '../../../timestamp/stamp.js';
 import { VectorTimestamp } from '../../../timestamp/vector-timestamp.js';
 import { bodyFrom } from '../../../wire/digest.js';
-import type { KeptUpdate } from '../../../wire/kept-updates.js';
 import type {
   UnsettledPage,
   UnsettledRequest,
@@ -29,14 +28,12 @@ const PAGE_BYTES = LIMITS.messageBytes / 8;
 /** Far less than the day for which replicas remember an executed id. */
 const REVIEW_MS = 60_000;
 
-export const asChecked = (update: UpdateBody): KeptUpdate => ({ ...update, isChecked: true });
-
 export class UnsettledUpdates implements DriverPart {
   readonly kinds = ['unsettled'] as const;
   readonly #context: ReplicaContext;
   readonly #writer: JournalWriter;
   /** Oldest first. */
-  #updates: readonly KeptUpdate[];
+  #updates: readonly UpdateBody[];
   /** Why the stored list cannot be read, or null. */
   readonly #unreadable: string | null;
   #saving: Promise<void> = Promise.resolve();
@@ -59,7 +56,7 @@ export class UnsettledUpdates implements DriverPart {
 
   /** Resolves once the list is durable. */
   add(updates: readonly UpdateBody[]): Promise<void> {
-    this.#save(inOrder([...this.#updates, ...updates.map(asChecked)]));
+    this.#save(inOrder([...this.#updates, ...updates]));
     return this.#saving;
   }
 
@@ -107,14 +104,11 @@ export class UnsettledUpdates implements DriverPart {
   }
 
   /** A stand-in has not heard what the cluster has executed since, so it can prove nothing (rule D14). */
-  #verdictOn(update: KeptUpdate): Pick<UnsettledUpdate, 'isForced' | 'effect'> {
+  #verdictOn(update: UpdateBody): Pick<UnsettledUpdate, 'isForced' | 'effect'> {
     if (this.#isForced(update)) return { isForced: true };
-    const { archive, ending, membership, self } = this.#context.state;
-    if (ending.standsIn !== null) return { effect: 'unknown' };
-    if (archive.isComplete(update.stamp)) return { effect: 'none' };
-    // A member shares its updates with a second replica, and an earlier rejoin may have brought a branch's updates.
-    const hadOnePath = self.branch !== undefined && membership.retiredAs(self.name).length === 1;
-    return update.isChecked !== true && hadOnePath ? {} : { effect: 'unknown' };
+    const { archive, ending } = this.#context.state;
+    const isProven = ending.standsIn === null && archive.isComplete(update.stamp);
+    return { effect: isProven ? 'none' : 'unknown' };
   }
 
   #isForced({ operation }: UpdateBody): boolean {
@@ -157,7 +151,7 @@ export class UnsettledUpdates implements DriverPart {
   }
 
   /** An update leaves the stored list only after its new record is durable. */
-  #save(updates: readonly KeptUpdate[]): void {
+  #save(updates: readonly UpdateBody[]): void {
     const { init, loop, onWriteFailure } = this.#context;
     this.#updates = updates;
     this.#saving = this.#saving.then(async () => {
@@ -171,7 +165,7 @@ export class UnsettledUpdates implements DriverPart {
   }
 }
 
-const inOrder = (updates: readonly KeptUpdate[]): KeptUpdate[] =>
+const inOrder = (updates: readonly UpdateBody[]): UpdateBody[] =>
   [...new Map(updates.map((update) => [keyOf(update), update])).values()].sort((one, other) =>
     compareStamps(one.stamp, other.stamp),
   );
