@@ -542,16 +542,35 @@ describe('the rows of typed statements', () => {
     expect(warnings).to.deep.equal([]);
   });
 
-  it('take an INTEGER or TEXT column as the fallback of a boolean or a list', () => {
+  it('guess no boolean or list in an INTEGER or TEXT column, except in a logged call', () => {
     db.run('DELETE FROM options');
-    db.run(`INSERT INTO options (id, word) VALUES (1, '["a"]')`);
-    const fallbacks = [
-      eb.fn('coalesce', [sql.ref('people.is_on'), sql.ref('options.id')]).as('on'),
-      eb.fn('coalesce', ['tags', sql.ref('options.word')]).as('tags'),
-    ];
-    const joined = kysely.selectFrom(['people', 'options']).where('people.id', '=', '4');
-    expect(rowsOf(joined.select(fallbacks))).to.deep.equal([{ on: true, tags: ['a'] }]);
-    const orNo = kysely.selectFrom('options').select(eb.fn.coalesce('id', eb.lit(false)).as('v'));
+    db.run(`INSERT INTO options (id, word) VALUES (1, '["a"]'), (7, 'tea')`);
+    const options = kysely.selectFrom('options');
+    const [one, seven] = [options.where('id', '=', 1), options.where('id', '=', 7)];
+    const [flag, json] = ["eb(column, '<>', 0)", "eb.fn('json', [column])"];
+    const comparedOrId = eb
+      .case()
+      .when('id', '<', 0)
+      .then(eb('id', '>', 5))
+      .else(eb.ref('id'));
+    for (const [term, remedy, logged, plain] of [
+      [eb.fn.coalesce('is_on', 'id'), flag, true, 7],
+      [comparedOrId.end(), flag, true, 7],
+      [jsonBuildObject({ v: eb.fn.coalesce('is_on', 'id') }), flag, { v: true }, { v: 7 }],
+      [eb.fn.coalesce('v', 'word'), json, ['a'], 'tea'],
+    ] as const) {
+      for (const kind of ['query', 'check'] as const)
+        expect(() => rowsOf(one.select(named(term)), kind)).to.throw(remedy);
+      expect(rowsOf(one.select(named(term)), 'apply')).to.deep.equal([{ v: logged }]);
+      expect(rowsOf(seven.select(named(term)))).to.deep.equal([{ v: plain }]);
+    }
+    const corrected = one.select([
+      eb.fn.coalesce('is_on', eb('id', '<>', 0)).as('on'),
+      eb.fn.coalesce('v', eb.fn('json', ['word'])).as('tags'),
+    ]);
+    expect(rowsOf(corrected)).to.deep.equal([{ on: true, tags: ['a'] }]);
+    expect(warnings).to.deep.equal([]);
+    const orNo = options.select(eb.fn.coalesce('id', eb.lit(false)).as('v'));
     expect(() => rowsOf(orNo)).to.throw('one type');
   });
 

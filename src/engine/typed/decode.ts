@@ -54,7 +54,7 @@ function decoded(
   mistakes: Set<string>,
 ): unknown {
   if (encoding.some(isOpaque)) checkOpaque(column, stored, mistakes);
-  if (typeof stored === 'number') return decodedNumber(column, stored, encoding);
+  if (typeof stored === 'number') return decodedNumber(column, stored, encoding, mistakes);
   // Inside of other JSON, a value may be parsed already.
   const value =
     typeof stored === 'string' ? decodedText(column, stored, encoding, mistakes) : stored;
@@ -74,9 +74,14 @@ const OPAQUE_TEXT = `may hold a list, an object or their text, because it ${OPAQ
 
 const UNKNOWN_WORD = `holds a text that is neither true nor false: ${CORRECT_ROW}`;
 
-/** Whether this mistake may have put text in the place of a list or an object, or true in the place of false. */
+const FLAG_OR_NUMBER =
+  "mixes booleans and numbers, which SQLite stores alike: write eb(column, '<>', 0) for a number that is a flag, or select the alternatives as separate columns";
+const JSON_OR_TEXT =
+  "mixes JSON and text, which SQLite stores alike: write eb.fn('json', [column]) for a text that is JSON, or select the alternatives as separate columns";
+
+/** Whether this mistake may have put another value in the place of the stored value. */
 export const isMisreading = (mistake: string): boolean =>
-  mistake.endsWith(OPAQUE_TEXT) || mistake.endsWith(UNKNOWN_WORD);
+  [OPAQUE_TEXT, UNKNOWN_WORD, FLAG_OR_NUMBER, JSON_OR_TEXT].some((end) => mistake.endsWith(end));
 
 export const mayBeBoolean = (mistake: string): boolean => mistake.endsWith(OPAQUE_NUMBER);
 
@@ -98,11 +103,17 @@ const isOnlyBoolean = (encoding: Encoding, stored: number | string): boolean =>
 const TRUE_TEXT = /^(?:true|t|yes|y|on|x)$/i;
 const FALSE_TEXT = /^(?:false|f|no|n|off)?$/i;
 
-function decodedNumber(column: string, stored: number, encoding: Encoding): number | boolean {
+function decodedNumber(
+  column: string,
+  stored: number,
+  encoding: Encoding,
+  mistakes: Set<string>,
+): number | boolean {
   if (!hasKind(encoding, 'boolean')) return stored;
   if (stored !== 0 && stored !== 1) return isOnlyBoolean(encoding, stored) ? true : stored;
-  if (hasKind(encoding, 'number') && !isStoredForm(encoding, 'number'))
-    throw new InvariantError(mixed(column, encoding));
+  if (!hasKind(encoding, 'number')) return stored === 1;
+  if (!isStoredForm(encoding, 'number')) throw new InvariantError(mixed(column, encoding));
+  mistakes.add(`the column ${column} ${FLAG_OR_NUMBER}`);
   return stored === 1;
 }
 
@@ -124,7 +135,10 @@ function decodedText(
   const value = jsonIn(stored);
   const isJson = hasKind(encoding, 'extracted') ? value !== undefined : isContainer(value);
   if (!hasKind(encoding, 'text')) return isJson || value === null ? value : stored;
-  if (isContainer(value) && isStoredForm(encoding, 'text')) return value;
+  if (isContainer(value) && isStoredForm(encoding, 'text')) {
+    mistakes.add(`the column ${column} ${JSON_OR_TEXT}`);
+    return value;
+  }
   if (isJson) throw new InvariantError(mixed(column, encoding));
   return stored;
 }

@@ -72,7 +72,7 @@ export function mixtureIn(encoding: Encoding): string | undefined {
   return hasKind(encoding, 'text') && encoding.some(isJsonText) ? 'JSON and text' : undefined;
 }
 
-/** Whether the alternatives of this kind are SQL columns that store a declared boolean or JSON value, such as a flag. */
+/** Whether the alternatives of this kind are SQL columns beside a boolean or JSON value. Logged calls have decoded those alike. */
 export const isStoredForm = (encoding: Encoding, kind: 'number' | 'text'): boolean =>
   encoding.every((form) => form.kind !== kind || form.source === 'sql-column') &&
   encoding.some(
