@@ -241,6 +241,8 @@ export const LIMITS = {
   rehearsalMs: 25,
   /** Time of one `apply` or check in such a trial. Beyond: the operation's updates are checked singly for a minute. */
   rehearsedCallMs: 1000,
+  /** SQL writes that all runs of one logged call may skip before it is logged (rule N9). Beyond: a trial runs them. */
+  skippedStatements: 10_000,
   /** Characters of a branch's rejection or refusal that a member keeps (rule K11). Beyond: cut off. */
   rejectionLength: 300,
   /** Operators' requests that a branch has not answered (rule K12). Beyond: OVERLOADED. */

@@ -103,6 +103,11 @@ export class Engine<Db extends StateDatabase = StateDatabase> {
     return this.#reader.scopes;
   }
 
+  /** See `QueryReader.holdsIfStopped`. */
+  get holdsIfStopped(): boolean {
+    return this.#reader.holdsIfStopped;
+  }
+
   /** How often `apply` or `forget` has failed in this engine. */
   get failures(): number {
     return this.#writer.failures;

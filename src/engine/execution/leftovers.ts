@@ -119,6 +119,8 @@ export function containLeftovers(
         ...recording,
         record: (operation, args, context) =>
           complete('apply', operation, () => recording.record(operation, args, context)),
+        mayDropRefusal: (operation, ...rest) =>
+          complete('apply', operation, () => recording.mayDropRefusal(operation, ...rest)),
         missingForCall: (db, operation, ...rest) =>
           complete('apply', operation, () => recording.missingForCall(db, operation, ...rest)),
         decide: (db, operation, ...rest) =>

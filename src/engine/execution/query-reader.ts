@@ -39,6 +39,8 @@ export class QueryReader {
   readonly scopes: ScopeServer | undefined;
   /** Undefined if the service has no file column. */
   readonly fileMoves: FileMoves | undefined;
+  /** Whether the running or stopped read is a check that holds if it overruns. */
+  holdsIfStopped = false;
   readonly #service: Service;
   readonly #database: StateDatabase;
   readonly #problems: Pick<ProblemLog, 'tellFault'>;
@@ -73,6 +75,7 @@ export class QueryReader {
   }
 
   read(query: QueryCall): Outcome {
+    this.holdsIfStopped = false;
     // The requests for a timestamp are frequent, and need no limit.
     if (query.operation === NOW.name) return { kind: 'value', value: null };
     try {
@@ -154,7 +157,14 @@ export class QueryReader {
     } else if (form.kind === 'call' && form.needsAt) {
       const body = madeBodyOf({ ...call, ...id, stamp: form.needsAt });
       const args = withoutMark(body.args);
-      message = recording.missingForCall(this.#database, call.operation, args, contextOf(body));
+      message = recording.missingForCall(
+        this.#database,
+        call.operation,
+        args,
+        contextOf(body),
+        (stage) => void (this.holdsIfStopped = stage === 'optional'),
+      );
+      this.holdsIfStopped = false;
     }
     if (message === null) return { kind: 'holds' };
     const issues = recording.issuesOf(message);

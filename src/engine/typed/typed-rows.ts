@@ -49,11 +49,13 @@ export function typedRows(
     decodeRow(row, encoded, mistakes);
     if (extended !== undefined) adoptTwins(row, twinned);
   }
-  if (isLoggedCall()) {
+  const misreading = [...mistakes].find(isMisreading);
+  const writer = runningWriter();
+  if (writer?.isLogged === true) {
+    writer.misreading ??= misreading;
     warn(db, compiled, mistakes);
     return rows;
   }
-  const misreading = [...mistakes].find(isMisreading);
   if (misreading !== undefined) throw new InvariantError(misreading);
   const doubt = [...mistakes].find(mayBeBoolean);
   if (doubt === undefined) return rows;

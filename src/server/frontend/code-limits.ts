@@ -1,4 +1,4 @@
-/** Runs a service's schemas and recorded `apply` functions at a front end within their limits (rule A25). */
+/** Runs a service's schemas and `apply` functions at a front end within their limits (rule A25). */
 
 import { HearsayError } from '../../base/errors.js';
 import { LIMITS } from '../../base/limits.js';
@@ -9,7 +9,8 @@ import type { Service } from '../../engine/service/define.js';
 import { restoreRealTime } from '../../engine/environment/index.js';
 import { type SuspectCall, Probation, schemaOverrun } from '../shared/probation.js';
 
-type Code = 'schema' | 'apply';
+/** A `forecast` runs the `apply` of a logged call. */
+type Code = 'schema' | 'apply' | 'forecast';
 
 export class CodeLimits {
   readonly #service: Pick<Service, 'limitsOf'>;
@@ -29,6 +30,11 @@ export class CodeLimits {
     this.#scheduler = scheduler;
   }
 
+  /** Whether the latest overrun fails no call. A logged call may take longer at the members, which judge it (rule A26). */
+  get isForecast(): boolean {
+    return this.#running?.code === 'forecast';
+  }
+
   /** Runs `batch`, and returns null. After an overrun, the rest is abandoned, and this returns the error TOO_LARGE. */
   supervise(batch: () => void): HearsayError | null {
     if (this.#watchdog === undefined) {
@@ -44,7 +50,7 @@ export class CodeLimits {
       code === 'schema'
         ? schemaOverrun(call.operation, what)
         : `the apply of ${call.operation} ${what} and was stopped; look for an endless loop, or write less at a time`;
-    this.#probation.onOverrun(call, message, this.#scheduler.monotonicMs());
+    if (!this.isForecast) this.#probation.onOverrun(call, message, this.#scheduler.monotonicMs());
     return new HearsayError('TOO_LARGE', message);
   }
 
@@ -71,7 +77,7 @@ export class CodeLimits {
 
 /** Whether a front end runs code of this service for an update. */
 export const runsCodeFor = (service: Service, operation: string): boolean =>
-  !service.parsesPlainly(operation) || service.recording.covers(operation);
+  !service.parsesPlainly(operation) || service.orderingOf(operation) === 'causal';
 
 /** Returns a service that supervises each parse by itself, for lookups. */
 export function withLimitedSchemas(service: Service, limits: CodeLimits): Service {

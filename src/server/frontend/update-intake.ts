@@ -75,6 +75,7 @@ export class UpdateIntake {
         for (; next < arrivals.length; next++) this.#make((arrivals[next] as Arrival).request);
       });
       if (overrun === null) break;
+      if (limits.isForecast) continue;
       const { request } = arrivals[next] as Arrival;
       request.form = rejected(request, overrun);
       problems.tellFault(request.operation, overrun.message);
@@ -127,8 +128,9 @@ export class UpdateIntake {
       return false;
     // The forced log knows its own ids. But an update becomes forced as soon as it has to read.
     if (service.orderingOf(operation) !== 'causal' && request.form?.kind !== 'trial') return false;
+    const dependsOnBuild = !service.parsesPlainly(operation) || service.recording.covers(operation);
     // Most updates with a stored id are no retries. The check costs a round trip, so only restarts cause it for those.
-    return attempt > 1 || (runsCodeFor(service, operation) && rollout.mayBeUnderWay(nowMs));
+    return attempt > 1 || (dependsOnBuild && rollout.mayBeUnderWay(nowMs));
   }
 }
 

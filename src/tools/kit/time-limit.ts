@@ -79,6 +79,8 @@ export async function limitingCalls<Result>(
         ...recording,
         record: (...call) => limited(`apply of ${call[0]}`, () => recording.record(...call)),
         decide: (...call) => limited(`apply of ${call[1]}`, () => recording.decide(...call)),
+        mayDropRefusal: (...call) =>
+          limited(`apply of ${call[0]}`, () => recording.mayDropRefusal(...call)),
         missingForCall: (...call) =>
           limited(`apply of ${call[1]}`, () => recording.missingForCall(...call)),
       },

@@ -16,8 +16,9 @@ const service = defineService({
       args,
       check: (_db, { n }) => (n === 0 ? refuse('not zero') : undefined),
       apply(db, { n }) {
-        if (n === 1) refuse('not one');
         db.run('INSERT OR IGNORE INTO rows VALUES (?)', [n]);
+        // No run before the log tries this count.
+        if (db.run('UPDATE rows SET n = n') === 2) refuse('not two');
       },
     },
     find: defineUpdate({
@@ -44,7 +45,7 @@ const warnedIn = ({ warnings = [] }: { warnings?: readonly string[] }): unknown[
     (warning) => /^in (\w+), refuse.*dropped-refusals\.test\.[jt]s:\d+/.exec(warning)?.[1],
   );
 
-describe('a dropped refusal of a logged call in the test kit', () => {
+describe('a refusal that a logged call drops only in its execution, in the test kit', () => {
   it('gets one warning from checkConvergence', async () => {
     expect(warnedIn(await checkConvergence(service, { makeUpdate, histories: 3 }))).to.deep.equal([
       'add',
