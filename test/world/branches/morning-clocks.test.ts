@@ -124,9 +124,9 @@ describe('a shop without a link', () => {
       await start();
       await pauseFor(90 * 24 - 1);
       const warning = /rm-3 distrusts its clock, which is 90 days ahead.* --max-downtime 91d/;
-      const error = await setPrice(SHOP, 1).catch((thrown) => thrown);
+      const error = await setPrice(SHOP, 1).catch((thrown: unknown) => thrown);
       expect(error).to.include({ code: 'INVALID', definite: true });
-      expect(error.message).to.match(warning);
+      expect(String(error)).to.match(warning);
       expect(await status()).to.match(warning);
       expect(warnings()).to.have.length(1).and.to.match(warning);
       mend(world, LINKS);

@@ -2,6 +2,7 @@
 
 import { expect } from 'chai';
 import type { Host } from '../../../lab/sim/hosts/host.js';
+import type { HearsayError } from '../../../src/base/errors.js';
 import { statusTable } from '../../../src/tools/lines/status-table.js';
 import { kv } from '../../../src/services/kv/kv.js';
 import { between, cut, expectRest, mend } from '../crowd.js';
@@ -92,9 +93,9 @@ describe('a clock that is far off', function () {
       await step(machine, byMs);
       // A clock that is ahead may be right after a long sleep.
       const outcome = byMs > 0 ? 'INVALID' : 1;
-      expect(await write('set').catch(({ code }) => code)).to.equal(outcome);
+      expect(await write('set').catch(({ code }: HearsayError) => code)).to.equal(outcome);
       await restart('rm-2');
-      expect(await write('set').catch(({ code }) => code)).to.equal(outcome);
+      expect(await write('set').catch(({ code }: HearsayError) => code)).to.equal(outcome);
       await step(machine, -byMs);
       expect(await write('set')).to.equal(1);
       mend(world, links);

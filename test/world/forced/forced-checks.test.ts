@@ -3,6 +3,7 @@
 import { expect } from 'chai';
 import { z } from 'zod';
 import type { WorldInit } from '../../../lab/sim/world.js';
+import type { HearsayError } from '../../../src/base/errors.js';
 import { refuse } from '../../../src/base/refusal.js';
 import type { Client } from '../../../src/client/api.js';
 import { defineService } from '../../../src/engine/service/define.js';
@@ -86,10 +87,9 @@ describe("a forced update's check", function () {
   ];
 
   async function outcomesOf(calls: readonly Promise<unknown>[]): Promise<string[]> {
-    const endings = await world.until(Promise.allSettled(calls));
-    return endings
-      .map((each) => ('reason' in each ? `${each.reason.code} ${each.reason.message}` : 'done'))
-      .sort();
+    const failed = ({ code, message }: HearsayError) => `${code} ${message}`;
+    const endings = calls.map((call) => call.then(() => 'done', failed));
+    return (await world.until(Promise.all(endings))).sort();
   }
 
   async function expectOneLoanEach(tills: readonly Client[], operation: string): Promise<void> {
