@@ -12,13 +12,11 @@ import { includesCausal, type TriedUpdate } from '../recorded/trial-state.js';
 import type { Service } from '../service/define.js';
 
 /** Why an update gets no decision. */
-export type Rejected = {
-  readonly message: string;
-} /** The rule has denied the caller, or the check has thrown another error than a refusal. */ & (
-  | { readonly kind: 'denied'; readonly code: ErrorCode }
+export type Rejected =
+  /** The rule has denied the caller, or the check has thrown another error than a refusal. */
+  | { readonly kind: 'denied'; readonly code: ErrorCode; readonly message: string }
   /** This build's schema, rule or check rejects what another build has accepted. */
-  | { readonly kind: 'invalid' }
-);
+  | { readonly kind: 'invalid'; readonly message: string };
 
 /** Returns null if `apply` may run. Throws ReturnedRefusal if the check refuses, and what the service throws. */
 export function checkInTrial(
