@@ -110,7 +110,7 @@ export const RECORDING_MUTANTS: readonly Mutant[] = [
         checkInTrial: () => () => null,
       }),
     ],
-    test: { file: 'test/world/forced/forced-checks.test.ts', title: 'lends one copy once' },
+    test: { file: 'test/world/forced/forced-checks.test.ts', title: 'if it reads a forced table' },
   },
   {
     id: 'saves-before-migration',
@@ -216,7 +216,10 @@ export const RECORDING_MUTANTS: readonly Mutant[] = [
     wrappers: [
       wrap<typeof unique>('src/engine/merged/unique.ts', { duplicateAfter: () => () => null }),
     ],
-    test: TRANSACTIONS,
+    test: {
+      file: 'test/world/forced/transactions.test.ts',
+      title: 'names the columns of a duplicate',
+    },
   },
   {
     id: 'addition-waits-for-members',
