@@ -50,6 +50,7 @@ const REGRESSIONS = new Map([
   [312, 'lets the office refuse no new update of a home from an old copy of its rows'],
   [460, 'stops a process whose listener has a connection that it has not yet opened'],
   [613, 'deletes tombstones a minute later at a replica that was hashing its state'],
+  [1668, 'names a recent overrun if a front end stops an apply early'],
   [866, 'compares a device only with a replica that has the last updates'],
   [822, 'does the same while only a branch has those updates'],
   [1435, 'expects fresh checks only after an earlier cut has broken its connections'],
@@ -64,7 +65,7 @@ const REGRESSIONS = new Map([
 function planOf(seed: number): Plan {
   // Further faults, devices and clients would change the schedule in which these seeds have failed.
   const whole = drawPlan(seed);
-  if ([312, 460, 613].includes(seed)) return whole;
+  if ([312, 460, 613, 1668].includes(seed)) return whole;
   const faults = whole.faults.filter((fault) => fault !== crashWithinGroup);
   const earlier = { ...whole, faults, hasHomes: false, hasStock: false };
   if (SEEDS_WITH_ALL_CLIENTS.has(seed)) return earlier;

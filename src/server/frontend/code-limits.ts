@@ -17,7 +17,8 @@ export class CodeLimits {
   readonly #watchdog: Watchdog | undefined;
   readonly #scheduler: Pick<Scheduler, 'monotonicMs'>;
   readonly #probation = new Probation();
-  #running: { readonly code: Code; readonly call: SuspectCall; readonly ms: number } | null = null;
+  #running: Readonly<{ code: Code; call: SuspectCall; ms: number; isOnProbation: boolean }> | null =
+    null;
 
   /** Without a watchdog, no code is stopped. */
   constructor(
@@ -44,8 +45,9 @@ export class CodeLimits {
     const excess = this.#watchdog.supervise(batch);
     if (excess === null || this.#running === null) return null;
     restoreRealTime();
-    const { code, call, ms } = this.#running;
-    const what = excess === 'time' ? `ran longer than ${ms} ms` : 'took too much memory';
+    const { code, call, ms, isOnProbation } = this.#running;
+    const why = isOnProbation ? ', its limit after a recent overrun,' : '';
+    const what = excess === 'time' ? `ran longer than ${ms} ms${why}` : 'took too much memory';
     const message =
       code === 'schema'
         ? schemaOverrun(call.operation, what)
@@ -69,8 +71,9 @@ export class CodeLimits {
     const fullMs = isSchema
       ? queryMsWithin(limits, LIMITS.deadPeerMs)
       : Math.min(limits.applyMs, LIMITS.recordingMs);
-    const ms = this.#probation.applies(call, nowMs) ? LIMITS.probationQueryMs : fullMs;
-    this.#running = { code, call, ms };
+    const isOnProbation = this.#probation.applies(call, nowMs);
+    const ms = isOnProbation ? LIMITS.probationQueryMs : fullMs;
+    this.#running = { code, call, ms, isOnProbation };
     return watchdog.limit({ operation, ms, bytes, countsStorage: true }, work);
   }
 }
