@@ -110,7 +110,10 @@ export const RECORDING_MUTANTS: readonly Mutant[] = [
         checkInTrial: () => () => null,
       }),
     ],
-    test: { file: 'test/world/forced/forced-checks.test.ts', title: 'if it reads a forced table' },
+    test: {
+      file: 'test/world/forced/forced-checks.test.ts',
+      title: 'lends one copy once at a home without its link',
+    },
   },
   {
     id: 'saves-before-migration',
