@@ -100,7 +100,7 @@ export class ProxiedConnection {
 }
 
 /**
- * A reset fails while the socket sends its end. Node 20 then never closes the socket, and waits for it in a busy loop when
+ * A reset fails while the socket sends its end. Node.js then never closes the socket, and waits for it in a busy loop when
  * the process exits.
  */
 function resetSocket(socket: Socket): void {

@@ -67,7 +67,7 @@ export function sourceFinder({
 
 /**
  * Returns a URL that imports the service, and makes stack traces name its source files. The URL holds the code,
- * because a container may have no writable folder. Node.js 20 applies no source map to such a URL.
+ * because a container may have no writable folder. Node.js applies no source map to such a URL.
  */
 export function moduleUrlOf(compiled: CompiledService): string {
   const name = `${pathToFileURL(compiled.file).href}.compiled`;
