@@ -7,7 +7,7 @@ import { rowOf } from '../../src/platform/flags/help.js';
 import { syntaxOf } from '../../src/platform/flags/options.js';
 import { FRONTEND_METRICS } from '../../src/server/frontend/metrics.js';
 import type { Metric } from '../../src/server/metrics/metric.js';
-import { FILE_METRICS, REPLICA_METRICS } from '../../src/server/replica/metrics.js';
+import { REPLICA_METRICS } from '../../src/server/replica/metrics.js';
 import { loadAll, tableOf } from '../../src/tools/cli/command.js';
 import { COMMANDS } from '../../src/tools/commands/index.js';
 import { read } from './pages.js';
@@ -150,10 +150,7 @@ const metricRows = (metrics: readonly Metric<never>[]): Cells[] =>
   metrics.map(({ name, type, labels, help }) => [`\`${name}\``, type, labels.join(', '), help]);
 
 function metricSections(): string[] {
-  const [frontends, replicas] = [
-    metricRows(FRONTEND_METRICS),
-    metricRows([...REPLICA_METRICS, ...FILE_METRICS]),
-  ];
+  const [frontends, replicas] = [metricRows(FRONTEND_METRICS), metricRows(REPLICA_METRICS)];
   const isIn = (rows: readonly Cells[], row: Cells): boolean =>
     rows.some((other) => other.join() === row.join());
   return Object.entries({

@@ -67,6 +67,8 @@ describe('the files of an undone release', function () {
     const { cluster, ann, url } = await start({ service: WITHOUT, dataDir, replicas: 1 });
     await cluster.addReplica();
     await untilAllHave(ann, 1);
+    const metrics = await fetch(`http://${(await ann.status()).members[1]?.address}/metrics`);
+    expect(await metrics.text()).to.match(/^hearsay_files\{process="rm-2"\} 1$/m);
     await cluster.retire('rm-1');
     expect(await runCommand('backup', backup, '--frontend', url)).to.include({ status: 0 });
     await cluster.close();

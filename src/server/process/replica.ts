@@ -26,7 +26,7 @@ import { isBuiltIn } from '../../services/registry.js';
 import { threadWatchdog } from '../../engine/limits/index.js';
 import { processEndpoints } from '../shared/endpoints.js';
 import { ReplicaMeter } from '../replica/meter.js';
-import { FILE_METRICS, REPLICA_METRICS } from '../replica/metrics.js';
+import { REPLICA_METRICS } from '../replica/metrics.js';
 import { StatementWarnings } from '../../engine/execution/index.js';
 import { serveMetrics } from './serve-metrics.js';
 import { announceReadiness } from '../shared/announce.js';
@@ -102,7 +102,7 @@ export async function runReplica(options: ReplicaOptions, init: RunInit): Promis
       tuning,
       onHttp: processEndpoints(
         isReady,
-        meter && metricsOf(adapters, resources, meter, () => lifecycle),
+        meter && metricsOf(adapters, meter, () => lifecycle),
         waitsFor,
       ),
       onOpen: (begun) => {
@@ -185,11 +185,10 @@ function initialSources({ data, importFrom }: ReplicaOptions, { service, sinks }
 
 function metricsOf(
   { name, certificates }: Adapters,
-  { files }: Resources,
   meter: ReplicaMeter,
   lifecycle: () => ReplicaLifecycle | null,
 ): ReturnType<typeof serveMetrics> {
-  return serveMetrics(name, [...REPLICA_METRICS, ...(files ? FILE_METRICS : [])], async () => {
+  return serveMetrics(name, REPLICA_METRICS, async () => {
     const figures = lifecycle()?.driver?.figures;
     return figures === undefined ? null : { figures, meter, certificates: certificates() };
   });

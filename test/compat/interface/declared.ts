@@ -6,7 +6,7 @@ import { syntaxOf } from '../../../src/platform/flags/options.js';
 import { FRONTEND_METRICS } from '../../../src/server/frontend/metrics.js';
 import { STATUS_OF } from '../../../src/server/http/answers.js';
 import { openApiOf } from '../../../src/server/http/openapi.js';
-import { FILE_METRICS, REPLICA_METRICS } from '../../../src/server/replica/metrics.js';
+import { REPLICA_METRICS } from '../../../src/server/replica/metrics.js';
 import { services } from '../../../src/services/registry.js';
 import { loadAll, tableOf } from '../../../src/tools/cli/command.js';
 import { COMMANDS } from '../../../src/tools/commands/index.js';
@@ -68,7 +68,7 @@ const serviceLines = (): string[] =>
 const metricLines = (): string[] =>
   Object.entries({
     frontend: FRONTEND_METRICS,
-    replica: [...REPLICA_METRICS, ...FILE_METRICS],
+    replica: REPLICA_METRICS,
   }).flatMap(([role, metrics]) =>
     metrics.flatMap(({ name, type, labels }) =>
       [type, ...labels.map((label) => `label ${label}`)].map(

@@ -111,7 +111,8 @@ describe('metrics of real processes', () => {
     ] as const) {
       const served = servedIn(text).map((name) => name.replace(/_(bucket|sum|count)$/, ''));
       const expected = metrics.filter(
-        ({ labels }) => !labels.includes('branch') && !labels.includes('scope'),
+        ({ name, labels }) =>
+          !labels.includes('branch') && !labels.includes('scope') && !name.includes('_files'),
       );
       expect(served).to.include.members(expected.map(({ name }) => name));
     }
