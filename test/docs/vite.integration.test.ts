@@ -337,6 +337,13 @@ describe('the application of `hearsay new --app`', () => {
     await allSent();
   });
 
+  it('asks for tokens past the worker, because a woken worker delays the next build', async () => {
+    const routes = await page.evaluate<string[]>(
+      "performance.getEntriesByName(origin + '/auth/token').map((entry) => entry.workerMatchedSourceType)",
+    );
+    expect([...new Set(routes)]).to.deep.equal(['network']);
+  });
+
   it('ends the session of an offline logout when the network returns', async () => {
     const isLoggedIn = "fetch('/auth/token', { method: 'POST' }).then(({ ok }) => ok)";
     expect(await page.evaluate(isLoggedIn)).to.equal(true);

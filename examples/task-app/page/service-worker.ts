@@ -5,9 +5,14 @@ import { addPlugins, createHandlerBoundToURL, precacheAndRoute } from 'workbox-p
 import { NavigationRoute, registerRoute } from 'workbox-routing';
 import { StaleWhileRevalidate } from 'workbox-strategies';
 
+interface InstallEvent {
+  addRoutes?(rule: object): Promise<void>;
+}
+
 declare const self: {
   __WB_MANIFEST: { url: string; revision: string; isPublic: boolean; stamp?: string }[];
   skipWaiting(): Promise<void>;
+  addEventListener(type: 'install', listener: (event: InstallEvent) => void): void;
 };
 
 /** The links that other servers answer, including those of a login proxy. The page answers every other link. */
@@ -61,6 +66,11 @@ registerRoute(
 registerRoute(
   new NavigationRoute(createHandlerBoundToURL('/index.html'), { denylist: SERVER_PATHS }),
 );
+
+// Keep the requests for tokens out of the worker. If one arrives while a build activates, Chromium postpones that build.
+self.addEventListener('install', (event) => {
+  void event.addRoutes?.({ condition: { requestMethod: 'POST' }, source: 'network' });
+});
 
 // Activate a build as soon as it is complete. Otherwise each reload shows the old build until all tabs have closed.
 void self.skipWaiting();
