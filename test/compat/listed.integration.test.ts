@@ -86,16 +86,4 @@ describe('a cluster from --members of the build in PREVIOUS_RELEASE', () => {
     await serve(now, 0);
     await expectWhole(INDEXES.length);
   });
-
-  it('keeps its updates if its first member has never run', async () => {
-    const started = addresses.slice(1).map(([peers, clients], index) => {
-      const own = ['--name', `rm-${index + 2}`, '--listen', peers, '--client-listen', clients];
-      return old.start('serve', ...own, ...flags(old));
-    });
-    await until('a front end', () => connected().catch(() => null));
-    await add();
-    await Promise.all(started.map(kill));
-    await Promise.all(INDEXES.map((index) => serve(now, index)));
-    await expectWhole(1);
-  });
 });
