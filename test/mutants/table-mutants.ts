@@ -15,6 +15,7 @@ import { override, wrap } from './wrappers.js';
 
 const file = 'test/sim/tables-and-watches.test.ts';
 const MODEL = { file, title: 'follows the model' };
+const FORCED = { file, title: 'merges the writes of forced updates' };
 const PREFIXES = { file, title: 'removes rows by prefix' };
 const WATCHES = { file, title: 'gives watches valid answers' };
 const RANGES = { file, title: 'follows ranges through the migration' };
@@ -52,7 +53,7 @@ export const TABLE_MUTANTS: readonly Mutant[] = [
           },
       }),
     ],
-    test: MODEL,
+    test: FORCED,
   },
   {
     id: 'late-remove-wins',
@@ -112,7 +113,7 @@ export const TABLE_MUTANTS: readonly Mutant[] = [
           },
       }),
     ],
-    test: { file, title: 'merges the writes of forced updates' },
+    test: FORCED,
   },
   {
     id: 'floor-without-its-entries',

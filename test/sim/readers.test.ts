@@ -37,7 +37,7 @@ async function expectSound(seed: number, faults: RegExp, own: Partial<Plan>): Pr
 
 describe('a query in a simulated reader', () => {
   it('reads the state of its timestamp', () =>
-    expectSound(2, /^crash$/, { workloads: [forcedCells, stocks], hasPages: true }));
+    expectSound(4, /^crash$/, { workloads: [forcedCells, stocks], hasPages: true }));
 
   it('is as fresh as any other', () =>
     expectSound(2, /^(isolated replica|partial partition|ring)$/, {
