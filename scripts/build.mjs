@@ -1,6 +1,6 @@
 /**
  * Builds dist/: `build.mjs [--product] [--types] [--modules]`, by default all three. No part checks types, which is the
- * job of `npm run lint`. `--temporary` omits the source maps and code caches, which a package does not contain.
+ * job of `npm run lint`. `--temporary` omits the source maps, which a package does not contain.
  *
  * On success, each part's file dist/.built* has the build's start time. prepare.mjs compares the sources with that time.
  */

@@ -91,7 +91,7 @@ const MAY_IMPORT = {
   files: `${CLIENT} client offline node`,
   device: `${CLIENT} offline engine/for-devices type:engine/contract/contract sql.js`,
 
-  tools: `${FORMATS} platform ${ENGINE_DOORS} services imports server client device browser node computed blessed esbuild preact`,
+  tools: `${FORMATS} platform ${ENGINE_DOORS} services imports server client device browser entry-folder node computed blessed esbuild preact`,
   // The checker judges what clients saw, so it must not know the protocol.
   'lab/check': 'base zod',
 };

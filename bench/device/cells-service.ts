@@ -1,6 +1,6 @@
 /** The file that the benchmark's server loads. */
 
-import { defineService } from '../../src/engine/service/define.js';
+import { defineService } from 'hearsay';
 import { cellsOf } from './cells.js';
 
 export const service = cellsOf(defineService);

@@ -11,7 +11,7 @@ const until = <Value>(
 ): Promise<void> =>
   new Promise((resolve) => void readable.subscribe((value) => isTrue(value) && resolve()));
 
-export function newQueueTab(hearsay: Package) {
+export function newQueueTab(hearsay: Omit<Package, 'refuse'>) {
   let store: Store;
   return {
     async open(urls: readonly string[], storage: string, ws: string): Promise<void> {

@@ -1,6 +1,6 @@
 /** The file that the benchmark's servers load. */
 
 import { trackerOf } from '../../lab/device/tracker.js';
-import { defineService } from '../../src/engine/service/define.js';
+import { defineService, refuse } from 'hearsay';
 
-export const service = trackerOf(defineService);
+export const service = trackerOf({ defineService, refuse });

@@ -6,7 +6,7 @@
 import { once } from 'node:events';
 import { createServer, type Server, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { settingFlag } from '../../src/server/flags.js';
+import { settingFlag } from '../../src/server/service-flags.js';
 import type { Outside } from '../../src/engine/contract/contract.js';
 
 const HOST = '127.0.0.1';

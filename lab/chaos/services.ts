@@ -79,7 +79,7 @@ export const CHAOS_SERVICES: Readonly<Record<ServiceName, ChaosService>> = {
     hasKeys: false,
   },
   boards: {
-    file: fileURLToPath(new URL('../sim/workloads/boards-service.js', import.meta.url)),
+    file: fileURLToPath(new URL('boards-service.js', import.meta.url)),
     initial: null,
     outside: null,
     requestsPerSecond: 50,

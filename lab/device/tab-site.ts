@@ -10,11 +10,11 @@ import { PACKAGE } from '../../src/tools/cli/package.js';
 import type { TrackerTab } from './tracker-tab.js';
 
 export const TRACKER_SCRIPT = `
-  import { defineService } from 'hearsay';
+  import { defineService, refuse } from 'hearsay';
   import { onDevice } from 'hearsay/device';
   import { openStore } from 'hearsay/offline';
   import { newTab } from './dist/lab/device/tracker-tab.js';
-  globalThis.tab = newTab({ defineService, onDevice, openStore });`;
+  globalThis.tab = newTab({ defineService, refuse, onDevice, openStore });`;
 
 export class TabSite {
   readonly origin: string;

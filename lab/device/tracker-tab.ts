@@ -1,12 +1,13 @@
 /** The script of a tab that holds the tracker's rows. It gets the built package, as an application would. */
 
 import type { onDevice } from '../../src/device-browser.js';
-import type { defineService } from '../../src/engine/service/define.js';
+import type { defineService, refuse } from '../../src/index.js';
 import type { openStore, Store } from '../../src/offline-browser.js';
 import { trackerOf } from './tracker.js';
 
 export interface Package {
   readonly defineService: typeof defineService;
+  readonly refuse: typeof refuse;
   readonly onDevice: typeof onDevice;
   readonly openStore: typeof openStore;
 }
@@ -23,7 +24,7 @@ export function newTab(hearsay: Package) {
     );
   return {
     async open(urls: readonly string[], storage: string): Promise<void> {
-      const device = hearsay.onDevice(trackerOf(hearsay.defineService));
+      const device = hearsay.onDevice(trackerOf(hearsay));
       store = await hearsay.openStore(urls, { storage, user: 'ann', device });
       counts().subscribe(() => {});
     },

@@ -1,8 +1,7 @@
 /** An issue tracker whose workspaces live on devices, for tests and the benchmark. A page can import this file. */
 
 import { z } from 'zod';
-import { refuse } from '../../src/base/refusal.js';
-import type { defineService } from '../../src/engine/service/define.js';
+import type * as Hearsay from '../../src/index.js';
 
 const [about, ordering, text] = ['A test', 'causal', z.string()] as const;
 const WS = z.object({ ws: text });
@@ -26,9 +25,12 @@ export const commentOf = (n: number, at: number) => ({
 
 export const COMMENTS_AN_ISSUE = 4;
 
-/** `define` differs between a page and a server. With `hasLabel`, the issues have one more column. */
-export const trackerOf = (define: typeof defineService, hasLabel = false) =>
-  define({
+/** The two functions differ between a page and a server. With `hasLabel`, the issues have one more column. */
+export const trackerOf = (
+  { defineService, refuse }: Pick<typeof Hearsay, 'defineService' | 'refuse'>,
+  hasLabel = false,
+) =>
+  defineService({
     name: 'tracker',
     version: hasLabel ? 2 : 1,
     ...(hasLabel && {

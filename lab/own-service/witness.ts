@@ -13,7 +13,7 @@ import { rowsChanged } from '../../src/tools/kit/convergence/replica.js';
 import { withRemedy } from '../../src/tools/kit/convergence/report.js';
 import { rowsOf } from '../../src/tools/kit/convergence/two-orders.js';
 import type { Service } from '../../src/engine/service/define.js';
-import { isReturnedRefusal } from '../../src/engine/contract/returned-values.js';
+import { ReturnedRefusal } from '../../src/engine/contract/returned-values.js';
 import { contextOf } from '../../src/engine/calls/call-runner.js';
 import type { Recording } from '../../src/engine/service/recording.js';
 import type { TriedUpdate } from '../../src/engine/recorded/trial-state.js';
@@ -156,7 +156,7 @@ export class Witness {
       return run();
     } catch (error) {
       // The primary discards a run that lacks its quorum read, and repeats it (rule N10).
-      if (!isReturnedRefusal(error) && tried?.lacksQuorumRead !== true) {
+      if (!(error instanceof ReturnedRefusal) && tried?.lacksQuorumRead !== true) {
         const words = `apply of ${operation} ${JSON.stringify(args)} throws: ${withRemedy(error)}`;
         this.#resolve({ kind: 'recording', replica, words });
       }

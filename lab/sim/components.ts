@@ -1,7 +1,8 @@
 /** What the simulator is given from outside: SQLite, and a turn of the event loop. */
 
 import type { Source } from '../../src/platform/ports/source.js';
-import type { Service } from '../../src/engine/service/define.js';
+import { refuse } from '../../src/base/refusal.js';
+import { defineService, type Service } from '../../src/engine/service/define.js';
 import { hungry } from '../../src/services/hungry/hungry.js';
 import { kv } from '../../src/services/kv/kv.js';
 import { movies } from '../../src/services/movies/movies.js';
@@ -17,11 +18,13 @@ import { withTenants } from './clients/tenants.js';
 import { withTills } from './homes/till-service.js';
 import { withTickets } from './tickets/tickets-service.js';
 import { withOffice } from './transactions/office-service.js';
-import { service as boards } from './workloads/boards-service.js';
+import { boardsOf } from './workloads/boards-service.js';
 import { hungryOutside, hungrySource } from './workloads/hungry.js';
 import { movieSource } from './workloads/movies.js';
 import { recordedKv } from './workloads/recorded-kv.js';
 import type { WorldComponents } from './world.js';
+
+export const boards = boardsOf({ defineService, refuse });
 
 export const WORLD_COMPONENTS: WorldComponents = {
   openDatabase: () => openSqlDatabase(),

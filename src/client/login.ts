@@ -3,7 +3,7 @@
  * expiry or rejects the token. Requests fail with UNAUTHORIZED only if no usable token can be had.
  */
 
-import { decodeJwt } from 'jose';
+import { decodeJwt } from 'jose/jwt/decode';
 import { HearsayError, thrownText } from '../base/errors.js';
 import { LIMITS } from '../base/limits.js';
 import { orElse } from '../base/or-else.js';

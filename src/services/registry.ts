@@ -1,11 +1,10 @@
 /** The services that can be chosen by name. */
 
-import { HearsayError } from '../base/errors.js';
 import type { Service } from '../engine/service/define.js';
 import { hungry } from './hungry/hungry.js';
 import { kv } from './kv/kv.js';
-import { alternatives, show } from '../base/text/phrases.js';
 import { movies } from './movies/movies.js';
+import { unknownService } from './names.js';
 
 export const services: ReadonlyMap<string, Service> = new Map(
   [movies, kv, hungry].map((service) => [service.name, service]),
@@ -16,7 +15,6 @@ export const isBuiltIn = (service: Service): boolean => services.get(service.nam
 /** Throws HearsayError INVALID, naming those there are, when there is no service of that name. */
 export function serviceByName(name: string): Service {
   const service = services.get(name);
-  if (service !== undefined) return service;
-  const there = alternatives(name, [...services.keys()]);
-  throw new HearsayError('INVALID', `there is no service ${show(name)}; ${there}`);
+  if (service === undefined) throw unknownService(name);
+  return service;
 }

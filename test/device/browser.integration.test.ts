@@ -13,6 +13,7 @@ import {
   type Cluster,
   connect,
   defineService,
+  refuse,
   startCluster,
 } from '../../src/index.js';
 import { PACKAGE } from '../../src/tools/cli/package.js';
@@ -62,7 +63,7 @@ describe('rows in a browser', () => {
   before(async function () {
     if (executablePath === undefined) return this.skip();
     site = await TabSite.start(TRACKER_SCRIPT);
-    const service = trackerOf(defineService);
+    const service = trackerOf({ defineService, refuse });
     cluster = await startCluster({ service, replicas: 1, frontends: 1 });
     client = await connect(cluster.frontends, { user: 'bob', timeoutMs: 60_000 });
     for (let from = 0; from < ISSUES; from += 100)

@@ -11,6 +11,7 @@ import {
   createToken,
   defineService,
   kv,
+  refuse,
   type Service,
   startCluster,
 } from '../../src/index.js';
@@ -61,7 +62,10 @@ describe('rows in a folder', () => {
 
   it('follow a migration, keep an offline edit across it, and leave the files at a logout', async () => {
     writeFileSync(keyFile, `${drawSecret()}\n`);
-    const [first, second] = [trackerOf(defineService), trackerOf(defineService, true)];
+    const [first, second] = [
+      trackerOf({ defineService, refuse }),
+      trackerOf({ defineService, refuse }, true),
+    ];
     {
       await using cluster = await serve(first);
       await using store = await open(cluster.frontends, first);
@@ -82,7 +86,7 @@ describe('rows in a folder', () => {
   });
 
   it('leave the files when the right ends', async () => {
-    const service = trackerOf(defineService);
+    const service = trackerOf({ defineService, refuse });
     await using cluster = await startCluster({ service, replicas: 1 });
     const options = { storage, user: 'eve', device: onDevice(service) };
     await using store = await openStore(cluster.frontends, options);
@@ -119,9 +123,15 @@ describe('rows in a folder', () => {
     expect(await closing(log, log.exchange(0, []))).to.have.length(5);
   });
 
+  it('refuse a service that another copy of the package has built', async () => {
+    const library = new URL('../../src/library/index.js', import.meta.url).href;
+    const other = trackerOf((await import(library)) as Parameters<typeof trackerOf>[0]);
+    expect(() => onDevice(other)).to.throw('tracker imports a second copy of hearsay');
+  });
+
   it('need a service with scopes, passed through onDevice', async () => {
     expect(() => onDevice(kv)).to.throw('onDevice takes a service that declares `scopes`');
-    const options = { storage, device: trackerOf(defineService) as never };
+    const options = { storage, device: trackerOf({ defineService, refuse }) as never };
     expect(await errorOf(openStore('ws://127.0.0.1:1', options))).to.include(
       'must be onDevice(service)',
     );

@@ -10,6 +10,7 @@ import { type RowList, rowsInList } from '../../src/base/rows/row-list.js';
 import type { RowsAnswer } from '../../src/base/rows/rows-query.js';
 import type { Client } from '../../src/client/api.js';
 import { deviceOf } from '../../src/device/device-rows.js';
+import { refuse } from '../../src/base/refusal.js';
 import { defineService, type Service } from '../../src/engine/service/define.js';
 import { loadSqlJsModule } from '../../src/engine/sqlite/sql-js-module.js';
 import type { QueryState, Store } from '../../src/offline/api.js';
@@ -18,7 +19,7 @@ import type { Message } from '../../src/wire/messages.js';
 import { Scene, type Step, type Tab } from '../offline/scene.js';
 import { between, cut, mend } from '../world/crowd.js';
 
-export const TRACKER = trackerOf(defineService);
+export const TRACKER = trackerOf({ defineService, refuse });
 
 export const sqlite = await loadSqlJsModule();
 

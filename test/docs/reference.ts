@@ -8,7 +8,8 @@ import { syntaxOf } from '../../src/platform/flags/options.js';
 import { FRONTEND_METRICS } from '../../src/server/frontend/metrics.js';
 import type { Metric } from '../../src/server/metrics/metric.js';
 import { REPLICA_METRICS } from '../../src/server/replica/metrics.js';
-import { loadAll, tableOf } from '../../src/tools/cli/command.js';
+import { loadAll } from '../../src/tools/cli/command.js';
+import { shownTableOf } from '../../src/tools/cli/help.js';
 import { COMMANDS } from '../../src/tools/commands/index.js';
 import { read } from './pages.js';
 
@@ -27,7 +28,7 @@ function table(header: Cells, rows: readonly Cells[]): string {
 
 function commandRows(): Cells[] {
   return commands.map(([name, command]) => {
-    const words = syntaxOf(tableOf(command))
+    const words = syntaxOf(shownTableOf(command))
       .filter(({ kind }) => kind !== 'flag')
       .map((word) => (word.isRequired ? word.name : `[${word.name}]`));
     return [`\`${[name, ...words].join(' ')}\``, command.about];
@@ -36,7 +37,7 @@ function commandRows(): Cells[] {
 
 const CLIENT_COMMANDS = commands
   .filter(([, command]) =>
-    syntaxOf(tableOf(command)).some((word) => rowOf(word)[0].startsWith('--frontend ')),
+    syntaxOf(shownTableOf(command)).some((word) => rowOf(word)[0].startsWith('--frontend ')),
   )
   .map(([name]) => name)
   .join(', ');
@@ -54,7 +55,7 @@ function commandsText(names: readonly string[]): string {
 function flagRows(): Cells[] {
   const flags = new Map<string, { usage: string; about: string; names: string[] }>();
   for (const [name, command] of commands) {
-    const rows = syntaxOf(tableOf(command))
+    const rows = syntaxOf(shownTableOf(command))
       .filter(({ kind }) => kind === 'flag')
       .map(rowOf);
     for (const [usage, about] of rows) {

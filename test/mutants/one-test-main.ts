@@ -4,6 +4,8 @@
  */
 
 import Mocha from 'mocha';
+// oxlint-disable-next-line import/no-unassigned-import -- Mocha's settings load this file for all other runs.
+import '../one-engine.js';
 
 const [file = '', title = ''] = process.argv.slice(2);
 

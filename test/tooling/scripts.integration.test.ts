@@ -34,11 +34,14 @@ describe('build and test scripts', () => {
     project.write(`dist/test/${name}.test.js`, text);
   }
 
-  beforeEach(() => {
+  function newProject(): void {
     project = new ProjectCopy(TOOL_FILES);
     project.linkModules();
     project.write('test/levels.txt', 'quick a/');
-  });
+    for (const path of ['test/one-engine.ts', 'dist/test/one-engine.js']) project.write(path, '');
+  }
+
+  beforeEach(newProject);
   afterEach(() => project.remove());
 
   it('choose tests by level, folder, source file and title', async () => {
@@ -122,9 +125,8 @@ describe('build and test scripts', () => {
       return (await run('--level search --resume', env)).stdout;
     };
     expect(await search()).to.include('Test files: 2\n');
-    project = new ProjectCopy(TOOL_FILES);
+    newProject();
     try {
-      project.linkModules();
       for (const page of ['README.md', 'docs/picture.svg', 'src/DESIGN.md'])
         project.write(page, 'new');
       expect(await search()).to.include('of which 2 have passed before');

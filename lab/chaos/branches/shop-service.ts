@@ -3,10 +3,8 @@
  * stores what its session expects, so a single answer shows whether an update was lost, repeated or run too early.
  */
 
+import { defineService, type MergedDatabase, refuse } from 'hearsay';
 import { z } from 'zod';
-import { refuse } from '../../../src/base/refusal.js';
-import { defineService } from '../../../src/engine/service/define.js';
-import type { MergedDatabase } from '../../../src/engine/contract/table-definition.js';
 
 const EXPECTED = {
   /** The number of the till's latest update. */

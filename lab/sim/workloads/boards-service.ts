@@ -5,9 +5,8 @@
 
 import { z } from 'zod';
 import type { Database } from '../../../src/platform/ports/database.js';
-import { refuse } from '../../../src/base/refusal.js';
 import type { Json } from '../../../src/engine/contract/contract.js';
-import { defineService, type Service } from '../../../src/engine/service/define.js';
+import type * as Hearsay from '../../../src/index.js';
 import type { MergedDatabase } from '../../../src/engine/contract/table-definition.js';
 import { INITIAL_WRITES, SEEDED_BOARDS, type TableWrite } from '../../check/boards-model.js';
 
@@ -108,54 +107,58 @@ const rowsOf = (db: Database, board: number): Record<string, Json> =>
     ),
   );
 
-/** The processes of chaos load this export. */
-export const service: Service = defineService({
-  name: 'boards',
-  version: 1,
-  tables,
-  schema: { forced: PAYMENTS },
-  seed(db) {
-    for (let board = 0; board < SEEDED_BOARDS; board++) run(db, board, INITIAL_WRITES);
-  },
-  queries: {
-    board: {
-      about: 'The rows of a board, and the edits that made them',
-      args: BOARD,
-      run: (db, { board }) => ({
-        rows: rowsOf(db, board),
-        edits: db.all(
-          `SELECT tag, stamp, timeMs, runs FROM (SELECT * FROM edits UNION ALL SELECT * FROM payments)
+/** The simulator is a part of the package, and chaos imports the package. So each supplies its own functions. */
+export const boardsOf = ({
+  defineService,
+  refuse,
+}: Pick<typeof Hearsay, 'defineService' | 'refuse'>): Hearsay.Service =>
+  defineService({
+    name: 'boards',
+    version: 1,
+    tables,
+    schema: { forced: PAYMENTS },
+    seed(db) {
+      for (let board = 0; board < SEEDED_BOARDS; board++) run(db, board, INITIAL_WRITES);
+    },
+    queries: {
+      board: {
+        about: 'The rows of a board, and the edits that made them',
+        args: BOARD,
+        run: (db, { board }) => ({
+          rows: rowsOf(db, board),
+          edits: db.all(
+            `SELECT tag, stamp, timeMs, runs FROM (SELECT * FROM edits UNION ALL SELECT * FROM payments)
            WHERE board = ? ORDER BY tag`,
-          [board],
-        ),
-      }),
-    },
-    rows: {
-      about: 'The rows of a board; only merged tables can wake a watch of this query',
-      args: BOARD,
-      run: (db, { board }) => ({ rows: rowsOf(db, board) }),
-    },
-  },
-  updates: {
-    edit: {
-      about: 'Writes rows of a board',
-      ordering: 'causal',
-      args: EDIT,
-      apply(db, { board, tag, writes, ifMissing }, { stamp, timeMs }) {
-        db.ensure('edits', { board, tag, stamp, timeMs });
-        db.add('edits', { board, tag }, { runs: 1 });
-        run(db, board, writes, ifMissing);
+            [board],
+          ),
+        }),
+      },
+      rows: {
+        about: 'The rows of a board; only merged tables can wake a watch of this query',
+        args: BOARD,
+        run: (db, { board }) => ({ rows: rowsOf(db, board) }),
       },
     },
-    pay: {
-      about: 'Writes rows of a board in the total order, and may then refuse',
-      ordering: 'forced',
-      args: EDIT.extend({ isDeclined: z.boolean() }),
-      apply(db, { board, tag, writes, ifMissing, isDeclined }, { stamp, timeMs }) {
-        notePayment(db, board, tag, { stamp, timeMs });
-        run(db, board, writes, ifMissing);
-        return isDeclined ? refuse('declined') : null;
+    updates: {
+      edit: {
+        about: 'Writes rows of a board',
+        ordering: 'causal',
+        args: EDIT,
+        apply(db, { board, tag, writes, ifMissing }, { stamp, timeMs }) {
+          db.ensure('edits', { board, tag, stamp, timeMs });
+          db.add('edits', { board, tag }, { runs: 1 });
+          run(db, board, writes, ifMissing);
+        },
+      },
+      pay: {
+        about: 'Writes rows of a board in the total order, and may then refuse',
+        ordering: 'forced',
+        args: EDIT.extend({ isDeclined: z.boolean() }),
+        apply(db, { board, tag, writes, ifMissing, isDeclined }, { stamp, timeMs }) {
+          notePayment(db, board, tag, { stamp, timeMs });
+          run(db, board, writes, ifMissing);
+          return isDeclined ? refuse('declined') : null;
+        },
       },
     },
-  },
-});
+  });

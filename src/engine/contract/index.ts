@@ -3,9 +3,9 @@
 export { applyContextOf, during, type RunContext } from './apply-context.js';
 export { type ArgumentPath, lacksArgument } from './argument-defaults.js';
 export type { Shape } from './argument-shapes.js';
-export { isLookFault } from './look.js';
+export { LookFault } from './look.js';
 export { type PermissionsOutline, selectClaims } from './permissions.js';
-export { isReturnedRefusal } from './returned-values.js';
+export { ReturnedRefusal } from './returned-values.js';
 export { declarePlain } from './schema-parts.js';
 export { isWebAddress, settingsOf } from './settings.js';
 export type { MergedDatabase } from './table-definition.js';

@@ -6,16 +6,15 @@ import type { Arguments, Outside, Update } from './contract.js';
 import { failureText } from '../../base/text/failure-text.js';
 
 /** An error for the caller that the front end also logs, because the service's author must see it. */
-interface LookFault extends HearsayError {
+export class LookFault extends HearsayError {
   /** What the log shows. */
   readonly fault: unknown;
+
+  constructor(fault: unknown, ...error: ConstructorParameters<typeof HearsayError>) {
+    super(...error);
+    this.fault = fault;
+  }
 }
-
-/** Checks a field instead of a class, since a service may import another copy of this package. */
-export const isLookFault = (error: HearsayError): error is LookFault => 'fault' in error;
-
-const withFault = (error: HearsayError, fault: unknown): LookFault =>
-  Object.assign(error, { fault });
 
 const refused = (refusal: Refusal): HearsayError =>
   new HearsayError('REFUSED', failureText(refusal));
@@ -54,7 +53,7 @@ export async function runLook(
     }
     // The code stays UNAVAILABLE: `look` may have thrown on an error page, and then a retry helps.
     const message = `look of ${operation} threw: ${why}; this is a bug in the service, unless an outside service failed`;
-    throw withFault(new HearsayError('UNAVAILABLE', message, options), cause);
+    throw new LookFault(cause, 'UNAVAILABLE', message, options);
   }
 }
 
@@ -63,5 +62,5 @@ export function rejectedResult(operation: string, cause: HearsayError): HearsayE
   const message = failureText(
     `look of ${operation} returned a result that \`found\` rejects: ${cause.message}`,
   );
-  return withFault(new HearsayError(cause.code, message, { cause }), message);
+  return new LookFault(message, cause.code, message, { cause });
 }

@@ -11,7 +11,7 @@ import type { WithCaller } from '../../frontend/state.js';
 import type { Scheduler, TimerHandle } from '../../platform/ports/scheduler.js';
 import type { Outside } from '../../engine/contract/contract.js';
 import type { Service } from '../../engine/service/define.js';
-import { isLookFault } from '../../engine/contract/index.js';
+import { LookFault } from '../../engine/contract/index.js';
 import { VectorTimestamp } from '../../timestamp/vector-timestamp.js';
 import { checkArguments, copyArguments } from '../../wire/arguments.js';
 import type {
@@ -150,7 +150,7 @@ export class FrontendLookups {
       return { kind: 'looked-up', requestId, args: isMarked(args) ? withMark(complete) : complete };
     } catch (error) {
       if (!(error instanceof HearsayError)) throw error;
-      if (isLookFault(error)) problems.tellFault(operation, error.fault);
+      if (error instanceof LookFault) problems.tellFault(operation, error.fault);
       const isFinal = ERROR_CODES[error.code].retriable && !error.retriable;
       const refusal = refusalOf(requestId, this.#init.explain({ operation, args }, error));
       return isFinal ? { ...refusal, isFinal } : refusal;

@@ -22,6 +22,7 @@ import { ReplicaDirectory } from '../storage/replica-directory.js';
 import { spaceOfReplica } from '../../platform/files/disk-space.js';
 import { Arithmetic } from '../../engine/environment/index.js';
 import { buildOf } from './own-build.js';
+import { openFormerStateIn, openStateIn } from '../../engine/sqlite/pages/state-places.js';
 import { isBuiltIn } from '../../services/registry.js';
 import { threadWatchdog } from '../../engine/limits/index.js';
 import { processEndpoints } from '../shared/endpoints.js';
@@ -225,20 +226,17 @@ function stateStorage(
     warnings.observe(await openSqlDatabase({ isInterruptible: true }));
   if (data === null) return { openDatabase: openInMemory };
   const folderIn = ({ where }: ReplicaStorage): string => join(where, 'state');
-  const places = () => import('../../engine/sqlite/pages/state-places.js');
   return {
     openDatabase: async (member, storage) =>
       state === 'memory'
         ? openInMemory()
-        : warnings.observe(
-            await (await places()).openStateIn(state, { folder: folderIn(storage), member }),
-          ),
+        : warnings.observe(await openStateIn(state, { folder: folderIn(storage), member })),
     async openFormerState(member, storage) {
       const folder = folderIn(storage);
       const candidates = [existsSync(folder) ? 'disk' : undefined, previousState];
       for (const candidate of candidates) {
         if (candidate === undefined || candidate === state) continue;
-        const former = await (await places()).openFormerStateIn(candidate, { folder, member });
+        const former = await openFormerStateIn(candidate, { folder, member });
         if (former !== null) return former;
       }
       return null;

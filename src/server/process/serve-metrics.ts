@@ -4,6 +4,7 @@ import type { HttpAnswer } from '../../platform/ports/transport.js';
 import { pause } from '../../platform/runtime/retry.js';
 import { RealScheduler } from '../../platform/runtime/system.js';
 import type { Metric } from '../metrics/metric.js';
+import { metricsAnswer } from './metrics-registry.js';
 
 type Answer = () => Promise<HttpAnswer>;
 
@@ -11,7 +12,7 @@ type Answer = () => Promise<HttpAnswer>;
 const FIRST_LOOKS_MS = 25;
 
 /**
- * Loads the registry at the first request. Most processes are never scraped, and Node's metrics would be the main
+ * Creates the registry at the first request. Most processes are never scraped, and Node's metrics would be the main
  * cost of an idle process.
  */
 export function serveMetrics<Source>(
@@ -19,13 +20,11 @@ export function serveMetrics<Source>(
   metrics: readonly Metric<Source>[],
   gather: () => Promise<Source | null>,
 ): Answer {
-  let answering: Promise<Answer> | null = null;
-  return async () => {
-    answering ??= import('./metrics-registry.js').then(async ({ metricsAnswer }) => {
-      const answer = metricsAnswer(name, metrics, gather);
-      await pause(new RealScheduler(), FIRST_LOOKS_MS);
-      return answer;
-    });
-    return (await answering)();
+  const begin = async (): Promise<Answer> => {
+    const answer = metricsAnswer(name, metrics, gather);
+    await pause(new RealScheduler(), FIRST_LOOKS_MS);
+    return answer;
   };
+  let answering: Promise<Answer> | null = null;
+  return async () => (await (answering ??= begin()))();
 }

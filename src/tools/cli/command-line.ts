@@ -14,12 +14,10 @@ import {
   type Values,
 } from '../../platform/flags/options.js';
 import { splitWords } from '../../platform/flags/split.js';
-import { SERVICE, settingFlag } from '../../server/flags.js';
+import { DEFAULT_SERVICE, SERVICE, settingFlag } from '../../server/service-flags.js';
 import type { Service } from '../../engine/service/define.js';
 import { alternatives, show } from '../../base/text/phrases.js';
 import { type Command, type Commands, tableOf } from './command.js';
-import { commandHelp, overview, serviceHelp } from './help.js';
-import { loadService } from '../service-file/own-service.js';
 import { manifest } from './package.js';
 import { withoutSettings } from './setting-conflicts.js';
 import type { Surroundings } from './surroundings.js';
@@ -53,15 +51,19 @@ export async function readCommandLine(
   if (name === '--version') return manifest().version;
   if (['help', '--help', '-h'].includes(name)) return help(commands, words);
   const command = await loadCommand(commands, name);
-  const service = typeof command.options === 'function' ? await serviceIn(words) : undefined;
-  if (service !== undefined) {
+  const chosen = serviceWordIn(words);
+  const service =
+    typeof command.options === 'function'
+      ? await loadService(chosen || DEFAULT_SERVICE)
+      : undefined;
+  if (service !== undefined && chosen !== '') {
     // `up` passes the settings on to its front ends, so their flags count too.
     for (const each of [command, await loadCommand(commands, 'frontend')]) {
-      rejectShadowedSetting(service, serviceWordIn(words), tableOf(each, service));
+      rejectShadowedSetting(service, chosen, tableOf(each, service));
     }
   }
   const given = splitWords(name, tableOf(command, service), words);
-  if (given.has('--help')) return commandHelp(name, command, await serviceIn(words));
+  if (given.has('--help')) return helpOn(commands, name, chosen);
   return { command, options: readOptions(command, service, given, environment) };
 }
 
@@ -79,9 +81,18 @@ export function readOptions(
 
 const HELP_OPTIONS = { names: rest('COMMAND', 'the command to describe'), service: SERVICE };
 
-async function help(commands: Commands, words: readonly string[]): Promise<string> {
+function help(commands: Commands, words: readonly string[]): Promise<string> {
   const [name] = readValues(HELP_OPTIONS, splitWords('help', HELP_OPTIONS, words)).names;
-  const service = await serviceIn(words);
+  return helpOn(commands, name, serviceWordIn(words));
+}
+
+async function helpOn(
+  commands: Commands,
+  name: string | undefined,
+  chosen: string,
+): Promise<string> {
+  const { commandHelp, overview, serviceHelp } = await import('./help.js');
+  const service = chosen === '' ? undefined : await loadService(chosen);
   if (name !== undefined) return commandHelp(name, await loadCommand(commands, name), service);
   return service === undefined ? overview(commands) : serviceHelp(service);
 }
@@ -100,9 +111,9 @@ function serviceWordIn(words: readonly string[]): string {
   return typeof service === 'string' && !service.startsWith('-') ? service : '';
 }
 
-async function serviceIn(words: readonly string[]): Promise<Service | undefined> {
-  const nameOrFile = serviceWordIn(words);
-  return nameOrFile === '' ? undefined : loadService(nameOrFile);
+/** Loads the engine on demand, because a client's command needs none. */
+async function loadService(nameOrFile: string): Promise<Service> {
+  return (await import('../service-file/own-service.js')).loadService(nameOrFile);
 }
 
 function rejectShadowedSetting(service: Service, file: string, table: Table): void {

@@ -1,9 +1,8 @@
 /** The shape of a command. Each file in commands/ declares one, and commands/index.ts lists them. */
 
+import { assert } from '../../base/assert.js';
 import { type Given, type Table, toggle, type Values } from '../../platform/flags/options.js';
-import { DEFAULT_SERVICE } from '../../server/flags.js';
 import type { Service } from '../../engine/service/define.js';
-import { serviceByName } from '../../services/registry.js';
 import { yieldingTo } from './setting-conflicts.js';
 import type { Surroundings } from './surroundings.js';
 
@@ -28,11 +27,12 @@ export const command = <T extends Table>(declared: Command<T>): Command => decla
 
 export const JSON_OUTPUT = toggle('--json', 'print the result as one JSON object');
 
-export const tableOf = (
-  { options }: Command,
-  service: Service = serviceByName(DEFAULT_SERVICE),
-): Table =>
-  typeof options === 'function' ? yieldingTo(service.settings, options(service)) : options;
+/** Only a command whose flags depend on the service needs `service`. */
+export function tableOf({ options }: Command, service: Service | undefined): Table {
+  if (typeof options !== 'function') return options;
+  assert(service !== undefined, 'these flags depend on a service');
+  return yieldingTo(service.settings, options(service));
+}
 
 export const loadAll = (commands: Commands): Promise<(readonly [string, Command])[]> =>
   Promise.all(Object.entries(commands).map(async ([name, load]) => [name, await load()] as const));

@@ -2,11 +2,16 @@
 
 import { usageOf } from '../lines/pairs.js';
 import { columns, helpText, type Row, rowOf } from '../../platform/flags/help.js';
-import { syntaxOf } from '../../platform/flags/options.js';
+import { syntaxOf, type Table } from '../../platform/flags/options.js';
 import { settingFlagsOf } from '../../server/flags.js';
 import type { Service } from '../../engine/service/define.js';
-import { services } from '../../services/registry.js';
+import { DEFAULT_SERVICE } from '../../server/service-flags.js';
+import { serviceByName, services } from '../../services/registry.js';
 import { type Command, type Commands, loadAll, tableOf } from './command.js';
+
+/** Returns the options that help and completion show. */
+export const shownTableOf = (command: Command, service = serviceByName(DEFAULT_SERVICE)): Table =>
+  tableOf(command, service);
 
 export async function overview(commands: Commands): Promise<string> {
   const all = await loadAll(commands);
@@ -25,7 +30,10 @@ export async function overview(commands: Commands): Promise<string> {
 export function commandHelp(name: string, command: Command, service?: Service): string {
   const { about, notes = [] } = command;
   const program = `hearsay ${name}`;
-  const text = helpText(program, tableOf(command, service), [`${program} ${about}.`, ...notes]);
+  const text = helpText(program, shownTableOf(command, service), [
+    `${program} ${about}.`,
+    ...notes,
+  ]);
   if (name !== 'query' && name !== 'update') return text;
   const lists = (service === undefined ? [...services.values()] : [service]).flatMap((each) => {
     const usages = each.operations.filter(({ kind }) => kind === name).map(usageOf);

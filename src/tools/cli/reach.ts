@@ -18,11 +18,10 @@ import {
 } from '../../platform/flags/options.js';
 import { listOf, type ValueType, valueType } from '../../platform/flags/values.js';
 import { pause } from '../../platform/runtime/retry.js';
-import { serviceName } from '../../server/flags.js';
-import { serviceByName } from '../../services/registry.js';
+import { isServiceFile, serviceName } from '../../server/service-flags.js';
+import { BUILT_IN_NAMES, unknownService } from '../../services/names.js';
 import { parseUrl, URL_FORM, webSocketUrl } from '../../platform/transport/address.js';
 import { errorText, exitStatusOf } from './errors.js';
-import { isServiceFile, loadService } from '../service-file/own-service.js';
 import { firstPortsOf } from './ports.js';
 import type { RunningCluster } from './running-clusters.js';
 import type { Surroundings } from './surroundings.js';
@@ -146,6 +145,7 @@ export async function reach(
 async function localFilter(choice: ClusterChoice): Promise<LocalFilter> {
   const { service = null, data = null } = choice;
   if (service === null || !isServiceFile(service)) return { service, data };
+  const { loadService } = await import('../service-file/own-service.js');
   return { service: (await loadService(service)).name, serviceFile: resolve(service), data };
 }
 
@@ -196,8 +196,8 @@ function expectService(
   { service, serviceFile }: LocalFilter,
   here: readonly RunningCluster[],
 ): void {
-  if (service === null || serviceFile !== undefined) return;
-  if (!here.some((each) => each.service === service)) serviceByName(service);
+  if (service === null || serviceFile !== undefined || BUILT_IN_NAMES.includes(service)) return;
+  if (!here.some((each) => each.service === service)) throw unknownService(service);
 }
 
 const isNamed = (wanted: WantedFrontends): wanted is readonly string[] => Array.isArray(wanted);

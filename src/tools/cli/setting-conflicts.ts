@@ -4,7 +4,7 @@
  */
 
 import type { Given, Option, Table } from '../../platform/flags/options.js';
-import { settingFlag } from '../../server/flags.js';
+import { settingFlag } from '../../server/service-flags.js';
 
 /** No setting may have these names. The list must never grow. */
 const RESERVED = new Set(

@@ -3,7 +3,8 @@
 import { argument, type Syntax, syntaxOf } from '../../platform/flags/options.js';
 import { oneOf } from '../../platform/flags/values.js';
 import { services } from '../../services/registry.js';
-import { command, loadAll, tableOf } from '../cli/command.js';
+import { command, loadAll } from '../cli/command.js';
+import { shownTableOf } from '../cli/help.js';
 
 export const completionCommand = command({
   about: 'prints a shell script that completes commands, flags and operations',
@@ -14,9 +15,13 @@ export const completionCommand = command({
 
   async run({ shell }, { stdout }, commands) {
     const all = (await loadAll(commands)).map(([name, declared]): Completed => {
-      const syntax = syntaxOf(tableOf(declared));
+      const syntax = syntaxOf(shownTableOf(declared));
       const flags = syntax.filter(({ kind }) => kind === 'flag');
-      const words = candidatesFor(...syntax.filter(({ kind }) => kind !== 'flag'));
+      const own = operations.filter(({ kind }) => kind === name).map((each) => each.name);
+      const words =
+        own.length > 0
+          ? unique(own)
+          : candidatesFor(...syntax.filter(({ kind }) => kind !== 'flag'));
       return { name, about: declared.about, flags, words };
     });
     stdout.write(`${HEADERS[shell]}\n${shell === 'fish' ? fish(all) : bash(all)}\n`);

@@ -13,7 +13,8 @@ import {
 import { listOf, oneOf, text, valueType, wholeNumber } from '../../platform/flags/values.js';
 import type { RecordOptions } from '../../platform/ports/source.js';
 import type { Service } from '../../engine/service/define.js';
-import { DEFAULT_ADMINISTRATOR, DEFAULT_SERVICE, SERVICE } from '../../server/flags.js';
+import { DEFAULT_ADMINISTRATOR } from '../../server/flags.js';
+import { DEFAULT_SERVICE, SERVICE } from '../../server/service-flags.js';
 import { pause } from '../../platform/runtime/retry.js';
 import { patiently } from '../../server/files/patience.js';
 import { prepareInitialState } from '../../server/process/initial-state.js';

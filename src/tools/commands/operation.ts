@@ -8,7 +8,6 @@ import { oneOf, text, wholeNumber } from '../../platform/flags/values.js';
 import { named } from '../lines/arguments.js';
 import { alternatives, show } from '../../base/text/phrases.js';
 import { printableJson } from '../../base/text/printable.js';
-import { services } from '../../services/registry.js';
 import { command, type Command } from '../cli/command.js';
 import { CLUSTER, printAnswer } from '../cli/reach.js';
 
@@ -20,13 +19,11 @@ export const queryCommand = operationCommand('query');
 export const updateCommand = operationCommand('update');
 
 function operationCommand(kind: Kind): Command {
-  const builtIn = [...services.values()].flatMap(({ operations }) => operations);
-  const suggestions = builtIn.filter((each) => each.kind === kind).map(({ name }) => name);
   return command({
     about: `runs one ${kind} and prints its result`,
     notes: ['Exit status: 0 done, 1 refused, 2 wrong arguments, 3 no answer.'],
     options: {
-      operation: argument('NAME', `the name of the ${kind}`, { ...text, suggestions }).required(),
+      operation: argument('NAME', `the name of the ${kind}`, text).required(),
       words: rest('key=value…', 'its arguments: text as it is, all other values as JSON'),
       user: flag('--user USER', 'the user who sends the request').default(''),
       consistency: flag(

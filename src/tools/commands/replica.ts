@@ -3,7 +3,8 @@ import { forbid, type Given, usageError, type Values } from '../../platform/flag
 import { checkStorageFlags, locatesCluster, REPLICA_FLAGS } from '../../server/flags.js';
 import type { ReplicaOptions } from '../../server/shared/options.js';
 import { command } from '../cli/command.js';
-import { isServiceFile, loadService, sqlWarnings } from '../service-file/own-service.js';
+import { loadService, sqlWarnings } from '../service-file/own-service.js';
+import { isServiceFile } from '../../server/service-flags.js';
 import { readerBuildOf } from '../readers/reader-build.js';
 import { ReaderProcesses } from '../readers/reader-processes.js';
 import { launcherOptions } from '../cli/run-process.js';

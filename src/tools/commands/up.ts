@@ -18,12 +18,11 @@ import {
 import { wholeNumber } from '../../platform/flags/values.js';
 import {
   checkStorageFlags,
-  DEFAULT_SERVICE,
   FRONTEND_FLAGS,
   REPLICA_FLAGS,
-  SERVICE,
   serviceSettings,
 } from '../../server/flags.js';
+import { DEFAULT_SERVICE, SERVICE } from '../../server/service-flags.js';
 import { createToken } from '../../platform/access/create-token.js';
 import { openKeys } from '../../platform/access/key-files.js';
 import { readUserClaims } from '../../platform/access/user-claims.js';
@@ -45,7 +44,8 @@ import { ProcessSupervisor } from '../cluster/supervisor.js';
 import { command } from '../cli/command.js';
 import { defaultData } from '../cli/default-data.js';
 import { Notices, showingProgress } from '../cli/notices.js';
-import { isServiceFile, loadService, sqlWarnings } from '../service-file/own-service.js';
+import { loadService, sqlWarnings } from '../service-file/own-service.js';
+import { isServiceFile } from '../../server/service-flags.js';
 import { firstPortsOf, PortClaims } from '../cli/ports.js';
 import { ClusterNote } from '../cli/running-clusters.js';
 import type { Surroundings } from '../cli/surroundings.js';

@@ -6,12 +6,8 @@ import { fileURLToPath } from 'node:url';
 import { orElse } from '../../base/or-else.js';
 import type { Service } from '../../engine/service/define.js';
 import { COMPILED_ENDING, type CompiledService } from '../service-file/compiled.js';
-import {
-  compileOnce,
-  isServiceFile,
-  loadCompiled,
-  loadService,
-} from '../service-file/own-service.js';
+import { compileOnce, loadCompiled, loadService } from '../service-file/own-service.js';
+import { isServiceFile } from '../../server/service-flags.js';
 
 export const READER_MAIN = fileURLToPath(new URL('./reader-main.js', import.meta.url));
 

@@ -246,7 +246,7 @@ export class Reloader {
   ): Promise<Version | null> {
     const { data, importFrom, settings, say } = this.#init;
     const earlier = keepsData ? { data, tables: this.#running.tables } : null;
-    const trial = this.#nextTrial ?? new VersionTrial([]);
+    const trial = this.#nextTrial ?? new VersionTrial(librariesOf(compiled));
     this.#nextTrial = null;
     const verdict = await trial.run({ compiled, earlier, importFrom }, signal, () =>
       say(`${compiled.file} is still loading …`),

@@ -10,16 +10,17 @@ import {
   spawnProgram,
 } from '../cluster/child-process.js';
 import type { ProcessSpec } from '../cluster/runner.js';
+import type { Libraries } from '../service-file/compiled.js';
 import { STANDBY } from './standby.js';
 
 export class Standbys {
   readonly #waiting = new Map<string, ChildProcess>();
 
   /** Spawns a standby for each process that has none. A standby exits with the launcher. */
-  prepare(processes: readonly ProcessSpec[], libraries: readonly string[]): void {
+  prepare(processes: readonly ProcessSpec[], libraries: Libraries): void {
     for (const { name, role } of processes) {
       if (this.#waiting.has(name)) continue;
-      const child = spawnProgram([role, STANDBY, ...libraries]);
+      const child = spawnProgram([role, STANDBY, JSON.stringify(libraries)]);
       // `spawnChild` replaces a standby that has failed.
       child.on('error', () => {});
       this.#waiting.set(name, child);

@@ -7,6 +7,7 @@ import type { Service } from '../../engine/service/define.js';
 import { noteProgress, progressIn } from '../../engine/releases/index.js';
 import { openSqlDatabase } from '../../engine/sqlite/index.js';
 import { loadCompiled, preload } from '../service-file/own-service.js';
+import type { Libraries } from '../service-file/compiled.js';
 import { examine } from '../service-file/examine.js';
 import type { TrialInput, Verdict } from './try-version.js';
 
@@ -45,7 +46,7 @@ async function judge({ compiled, earlier, importFrom }: TrialInput): Promise<Ver
   }
 }
 
-await preload(workerData as readonly string[]);
+await preload(workerData as Libraries);
 (await openSqlDatabase()).close();
 // The listener stays, so that the thread lives while the service's import waits.
 parentPort?.on('message', (input: TrialInput) => {

@@ -6,7 +6,7 @@ import type { Service } from '../../engine/service/define.js';
 import { LOAD_LIMIT_MS, STILL_LOADING } from '../service-file/own-service.js';
 import { LoadError } from '../service-file/load-error.js';
 import { afterRunning } from '../cli/running-time.js';
-import type { CompiledService } from '../service-file/compiled.js';
+import type { CompiledService, Libraries } from '../service-file/compiled.js';
 import type { Examination } from '../service-file/examine.js';
 
 /** After this time the user hears why a save has had no effect yet. */
@@ -35,7 +35,7 @@ export class VersionTrial {
   /** Resolves with the verdict, or with the reason why the thread has ended without one. */
   readonly #ended: Promise<Verdict | string>;
 
-  constructor(libraries: readonly string[]) {
+  constructor(libraries: Libraries) {
     const worker = new Worker(new URL('./trial-main.js', import.meta.url), {
       workerData: libraries,
     });

@@ -28,12 +28,18 @@ export const uncompiled = (file: string, problem: string): CompiledService => ({
 /** The ending of a file that holds a CompiledService as JSON. */
 export const COMPILED_ENDING = '.compiled.json';
 
-const LIBRARY_IMPORT = /(?<= from ")file:[^"]*\/(?:dist\/src\/library|zod)\/[^"]*(?=";$)/gm;
+/** The imports of hearsay and zod that a service file has. A process can load them before it has the next version. */
+export interface Libraries {
+  readonly file: string;
+  readonly specifiers: readonly string[];
+}
 
-/** Returns the URLs under which the service imports hearsay and zod. */
-export const librariesOf = ({ code }: CompiledService): string[] => [
-  ...new Set(code.match(LIBRARY_IMPORT)),
-];
+const LIBRARY_IMPORT = /(?<= from ")(?:hearsay(?:\/\w+)?|file:[^"]*\/zod\/[^"]*)(?=";$)/gm;
+
+export const librariesOf = ({ file, code }: CompiledService): Libraries => ({
+  file,
+  specifiers: [...new Set(code.match(LIBRARY_IMPORT))],
+});
 
 /** Formats a position as editors and terminals expect it. Lines and columns count from 1. */
 export function positionText(file: string, line: number, column: number): string {

@@ -1,7 +1,7 @@
 /** The change feed of simulated clusters, in scenes that seeds rarely reach (rule A30). */
 
 import { expect } from 'chai';
-import { service as boards } from '../../../lab/sim/workloads/boards-service.js';
+import { boards } from '../../../lab/sim/components.js';
 import type { Client } from '../../../src/client/api.js';
 import type { Change } from '../../../src/wire/history/change.js';
 import { between, cut } from '../../world/crowd.js';

@@ -5,7 +5,8 @@ import { LAB_COMMANDS } from '../../../lab/commands/index.js';
 import { HearsayError } from '../../../src/base/errors.js';
 import { syntaxOf } from '../../../src/platform/flags/options.js';
 import { readCommandLine, runCommandLine } from '../../../src/tools/cli/command-line.js';
-import { type Commands, loadAll, tableOf } from '../../../src/tools/cli/command.js';
+import { type Commands, loadAll } from '../../../src/tools/cli/command.js';
+import { shownTableOf } from '../../../src/tools/cli/help.js';
 import { COMMANDS as PRODUCT_COMMANDS } from '../../../src/tools/commands/index.js';
 import type { Surroundings } from '../../../src/tools/cli/surroundings.js';
 import { FakeSurroundings } from './fake-surroundings.js';
@@ -27,7 +28,7 @@ export const COMMANDS: readonly string[] = Object.keys(commands);
 /** The names of a command's flags, without dashes. */
 export const flagsOf = (command: string): string[] =>
   loaded
-    .flatMap(([name, declared]) => (name === command ? syntaxOf(tableOf(declared)) : []))
+    .flatMap(([name, declared]) => (name === command ? syntaxOf(shownTableOf(declared)) : []))
     .flatMap(({ kind, name }) => (kind === 'flag' ? name.slice(2) : []));
 
 export const runLine = (

@@ -10,7 +10,7 @@ import { hearsay, HearsayProcess } from './hearsay-process.js';
 import { runCommand } from './run-command.js';
 
 const boardWith = (onConflict: string): string => `
-  import { defineService } from '${new URL('../../../src/library/index.js', import.meta.url).href}';
+  import { defineService } from 'hearsay';
   import { z } from '${import.meta.resolve('zod')}';
   const LIST = 'SELECT title, votes FROM tasks ORDER BY title';
   export default defineService({

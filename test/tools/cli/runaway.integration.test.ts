@@ -9,7 +9,7 @@ import { type Client, connect } from '../../../src/index.js';
 import { HearsayProcess, until } from './hearsay-process.js';
 
 const SERVICE = `
-import { defineService } from '${new URL('../../../src/library/index.js', import.meta.url).href}';
+import { defineService } from 'hearsay';
 import { z } from '${import.meta.resolve('zod')}';
 const NUMBERS = 'WITH RECURSIVE c (i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM c)';
 const query = (run) => ({ about: 'A query', args: z.object({}), run });

@@ -4,7 +4,8 @@ import { expect } from 'chai';
 import { syntaxOf } from '../../../src/platform/flags/options.js';
 import { kv } from '../../../src/services/kv/kv.js';
 import { readOptions } from '../../../src/tools/cli/command-line.js';
-import { type Command, loadAll, tableOf } from '../../../src/tools/cli/command.js';
+import { type Command, loadAll } from '../../../src/tools/cli/command.js';
+import { shownTableOf } from '../../../src/tools/cli/help.js';
 import { splitWords } from '../../../src/platform/flags/split.js';
 import { COMMANDS } from '../../../src/tools/commands/index.js';
 import { serveCommand } from '../../../src/tools/commands/serve.js';
@@ -42,7 +43,7 @@ const serviceWith = (names: readonly string[]) => ({
 function outcomeOf(command: Command, settings: readonly string[], line: string): object | string {
   const service = serviceWith(settings);
   try {
-    const given = splitWords('test', tableOf(command, service), line.split(' '));
+    const given = splitWords('test', shownTableOf(command, service), line.split(' '));
     return readOptions(command, service, given, {});
   } catch (error) {
     return String(error);
@@ -54,7 +55,7 @@ const commands = (await loadAll(COMMANDS)).filter(([, each]) => typeof each.opti
 describe("a setting with a flag's name", () => {
   for (const [name, command] of commands) {
     it(`changes nothing else on a line of ${name}`, () => {
-      const settings = syntaxOf(tableOf(command))
+      const settings = syntaxOf(shownTableOf(command))
         .flatMap((each) => (each.kind === 'flag' ? each.name.slice(2) : []))
         .filter((each) => !RESERVED.includes(each));
       expect(outcomeOf(command, [], LINES[name]?.[0] ?? '--no-line')).to.be.an('object');

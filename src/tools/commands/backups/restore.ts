@@ -10,7 +10,7 @@ import { HearsayError } from '../../../base/errors.js';
 import { clusterIdAfter, compareNames } from '../../../base/ids.js';
 import { printable } from '../../../base/text/printable.js';
 import { argument, flag, group, toggle } from '../../../platform/flags/options.js';
-import { serviceName } from '../../../server/flags.js';
+import { serviceName } from '../../../server/service-flags.js';
 import { branchesOfBackup, restoredFrom } from '../../archive/refill.js';
 import { decodeSnapshot } from '../../../server/replica/disk/snapshot.js';
 import { hasIdentity } from '../../../server/storage/replica-directory.js';

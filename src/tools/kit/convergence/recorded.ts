@@ -2,7 +2,7 @@
 
 import { assert } from '../../../base/assert.js';
 import { NO_CLAIMS } from '../../../base/claims.js';
-import { during, isReturnedRefusal, type RunContext } from '../../../engine/contract/index.js';
+import { during, ReturnedRefusal, type RunContext } from '../../../engine/contract/index.js';
 import { timeOfStamp } from '../../../engine/environment/index.js';
 import {
   encodeRefusal,
@@ -73,7 +73,7 @@ function loggedBody(
       return { ...body, writes: recorded.writes };
     });
   } catch (error) {
-    if (!isReturnedRefusal(error)) throw error;
+    if (!(error instanceof ReturnedRefusal)) throw error;
     return ordering === 'forced' ? { ...body, decision: encodeRefusal(error) } : null;
   }
 }
