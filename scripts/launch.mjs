@@ -4,4 +4,6 @@
  */
 
 await import('./prepare.mjs');
-if (process.exitCode === undefined) await import('../dist/src/program/main.js');
+// With a computed name, the linter does not read the whole bundle.
+if (process.exitCode === undefined)
+  await import(import.meta.resolve('../dist/src/program/main.js'));
