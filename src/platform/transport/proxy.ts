@@ -2,13 +2,14 @@
 
 import { unescape } from 'node:querystring';
 import { checkServerIdentity } from 'node:tls';
-import { HttpsProxyAgent } from 'https-proxy-agent';
 import { describeDialError, describeTimeout, errorCodeOf } from '../runtime/network-errors.js';
 import { formatAddress } from './address.js';
 import type { OpenTunnel } from './ws-transport.js';
 
 /** `url` is an `http:` or `https:` URL, and may have a user and a password. */
-export function tunnelsThrough(url: string): OpenTunnel {
+export async function tunnelsThrough(url: string): Promise<OpenTunnel> {
+  // The package takes 20 MB, and few servers have a proxy.
+  const { HttpsProxyAgent } = await import('https-proxy-agent');
   // The origin has no login. The library would print it under `DEBUG=*`.
   const { origin, username, password } = new URL(url);
   const login = Buffer.from(`${unescape(username)}:${unescape(password)}`).toString('base64');

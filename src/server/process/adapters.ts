@@ -70,7 +70,7 @@ export async function openAdapters(
   const sink = sharingBranchEvents(sinks.sink, options);
   const faults = new RecentFaults();
   const service = withLoggedLeftovers(options.service, sink, faults);
-  const network = openNetwork(options, scheduler, sink, role === 'replica', credentials);
+  const network = await openNetwork(options, scheduler, sink, role === 'replica', credentials);
   const discovery = discoveryOf(options, { scheduler, random, say: sink.say.bind(sink) });
   const { transport } = network;
   const isMetered = role === 'replica' && options.branch === true;
@@ -103,7 +103,7 @@ function discoveryOf(
  * Builds the transport in layers: WebSockets with TLS, injected faults, the cluster key, and tokens. With `guards`,
  * incoming connections need the cluster key, which clients lack. The gate is null without tokens.
  */
-function openNetwork(
+async function openNetwork(
   options: ReplicaOptions | FrontendOptions,
   scheduler: RealScheduler,
   sink: EventSink,
@@ -118,7 +118,8 @@ function openNetwork(
   const certificates = tlsFiles?.certificates ?? (() => []);
   const sharedName = dnsNameIn(options.discover ?? '');
   const access = tlsFiles && { identity: tlsFiles.identity, isMutual: guards, sharedName };
-  const tunnels = options.branch === true && options.proxy ? tunnelsThrough(options.proxy) : null;
+  const tunnels =
+    options.branch === true && options.proxy ? await tunnelsThrough(options.proxy) : null;
   const limits = connectionLimitsFor(openFilesAllowed());
   const webSockets = new WebSocketTransport(limits, access, tunnels);
   const trusted =

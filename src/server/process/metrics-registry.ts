@@ -1,6 +1,6 @@
 /** Metrics in Prometheus' text format, with those of the process and of Node beside them. */
 
-import { collectDefaultMetrics, Gauge, type MetricType, Registry } from 'prom-client';
+import type { Gauge, MetricType } from 'prom-client';
 import type { HttpAnswer } from '../../platform/ports/transport.js';
 import { Distribution, type Metric, type Sample } from '../metrics/metric.js';
 
@@ -8,17 +8,23 @@ import { Distribution, type Metric, type Sample } from '../metrics/metric.js';
  * Serves metrics, labelled with the name of the process. `gather` runs once for each response, so that all values
  * are from one moment. It returns null while there is nothing to read.
  */
-export function metricsAnswer<Source>(
+export async function metricsAnswer<Source>(
   name: string,
   metrics: readonly Metric<Source>[],
   gather: () => Promise<Source | null>,
-): () => Promise<HttpAnswer> {
-  const registry = new Registry();
+): Promise<() => Promise<HttpAnswer>> {
+  const prometheus = await import('prom-client');
+  const registry = new prometheus.Registry();
   registry.setDefaultLabels({ process: name });
-  collectDefaultMetrics({ register: registry });
+  prometheus.collectDefaultMetrics({ register: registry });
   let source: Source | null = null;
   for (const metric of metrics) {
-    registry.registerMetric(new DeclaredMetric(metric, () => source));
+    const gauge = new prometheus.Gauge({
+      name: metric.name,
+      help: metric.help,
+      registers: [registry],
+    });
+    readFrom(gauge, metric, () => source);
   }
   return async () => {
     source = await gather();
@@ -30,20 +36,14 @@ export function metricsAnswer<Source>(
  * prom-client cannot read counters and histograms from elsewhere. So every metric is a Gauge that reports its real
  * type.
  */
-class DeclaredMetric<Source> extends Gauge {
-  readonly #metric: Metric<Source>;
-  readonly #source: () => Source | null;
-
-  constructor(metric: Metric<Source>, source: () => Source | null) {
-    const { name, help } = metric;
-    super({ name, help, registers: [] });
-    this.#metric = metric;
-    this.#source = source;
-  }
-
-  override async get() {
-    const { name, type, read } = this.#metric;
-    const source = this.#source();
+function readFrom<Source>(
+  gauge: Gauge,
+  { name, type, read }: Metric<Source>,
+  currentSource: () => Source | null,
+): void {
+  const describe = gauge.get.bind(gauge);
+  gauge.get = async () => {
+    const source = currentSource();
     const found = source === null ? [] : read(source);
     const samples =
       typeof found === 'number' || found instanceof Distribution
@@ -51,8 +51,8 @@ class DeclaredMetric<Source> extends Gauge {
         : found;
     const values = samples.flatMap((sample) => valuesOf(name, sample));
     // prom-client declares an enum here, but uses these strings at run time.
-    return { ...(await super.get()), type: type as unknown as MetricType, values };
-  }
+    return { ...(await describe()), type: type as unknown as MetricType, values };
+  };
 }
 
 interface Value {

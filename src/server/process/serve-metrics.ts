@@ -12,7 +12,7 @@ type Answer = () => Promise<HttpAnswer>;
 const FIRST_LOOKS_MS = 25;
 
 /**
- * Creates the registry at the first request. Most processes are never scraped, and Node's metrics would be the main
+ * Loads the registry's package at the first request. Most processes are never scraped, and Node's metrics would be the main
  * cost of an idle process.
  */
 export function serveMetrics<Source>(
@@ -21,7 +21,7 @@ export function serveMetrics<Source>(
   gather: () => Promise<Source | null>,
 ): Answer {
   const begin = async (): Promise<Answer> => {
-    const answer = metricsAnswer(name, metrics, gather);
+    const answer = await metricsAnswer(name, metrics, gather);
     await pause(new RealScheduler(), FIRST_LOOKS_MS);
     return answer;
   };

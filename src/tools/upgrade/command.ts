@@ -17,8 +17,6 @@ import type { Surroundings } from '../cli/surroundings.js';
 import { lockDataFolder } from '../cluster/plan.js';
 import { loadService } from '../service-file/own-service.js';
 import { nextSteps } from './advice.js';
-import { convertReplica } from './convert-replica.js';
-import { convertInitialState } from './old-initial-state.js';
 import { loadOldService, type OldService } from './old-service.js';
 
 const HOST = '127.0.0.1';
@@ -104,6 +102,7 @@ async function convert(
   if (!isBranch && !holdsReplica(data, name) && hasInitialState(data))
     return convertSource(data, surroundings);
   const listen = isAlone ? `${HOST}:0` : (flags.listen ?? '');
+  const { convertReplica } = await import('./convert-replica.js');
   const corrections = await convertReplica({
     ...{ old, data, name, state, isBranch, isAlone, without, keepsIdentity, scheduler },
     flags: { ...flags, listen, logDirectory: flags.logDirectory ?? join(data, 'log') },
@@ -121,6 +120,7 @@ const holdsReplica = (data: string, name: string): boolean =>
   [name, `${name}.next`].some((each) => existsSync(join(data, each, 'journal')));
 
 async function convertSource(data: string, surroundings: Surroundings): Promise<Corrections> {
+  const { convertInitialState } = await import('./old-initial-state.js');
   const corrections = await convertInitialState(data, surroundings);
   surroundings.stdout.write(
     `the initial state ${corrections === null ? 'needs no conversion' : 'is converted'}\n`,

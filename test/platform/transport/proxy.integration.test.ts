@@ -60,8 +60,8 @@ describe('a dial through a proxy', () => {
 
   after(() => listener.close());
 
-  const through = (login = LOGIN, dialMs = 5000): Transport =>
-    new WebSocketTransport({ dialMs }, tls, tunnelsThrough(`http://${login}${proxyAt}`));
+  const through = async (login = LOGIN, dialMs = 5000): Promise<Transport> =>
+    new WebSocketTransport({ dialMs }, tls, await tunnelsThrough(`http://${login}${proxyAt}`));
 
   async function failureOf(transport: Transport, address = listener.address): Promise<string> {
     const error = await transport.dial(address).then(
@@ -73,7 +73,7 @@ describe('a dial through a proxy', () => {
   }
 
   it('carries frames with TLS', async () => {
-    const connection = await through().dial(listener.address);
+    const connection = await (await through()).dial(listener.address);
     const heard: string[] = [];
     connection.onFrame = (frame) => heard.push(Buffer.from(frame).toString());
     connection.send(bytes('sale'));
@@ -83,28 +83,30 @@ describe('a dial through a proxy', () => {
   });
 
   it('checks the certificate against the address that was dialled', async () => {
-    expect(await failureOf(through(), '127.0.0.9:443')).to.include('is for other names');
+    expect(await failureOf(await through(), '127.0.0.9:443')).to.include('is for other names');
   });
 
   it("explains the proxy's refusals", async () => {
-    expect(await failureOf(through(''))).to.include(`the proxy http://${proxyAt} needs a login`);
-    expect(await failureOf(through('shop:secret@'))).to.include('rejects the login');
+    expect(await failureOf(await through(''))).to.include(
+      `the proxy http://${proxyAt} needs a login`,
+    );
+    expect(await failureOf(await through('shop:secret@'))).to.include('rejects the login');
     status = 403;
-    expect(await failureOf(through())).to.include(`forbids ${listener.address}`);
+    expect(await failureOf(await through())).to.include(`forbids ${listener.address}`);
     status = 503;
-    expect(await failureOf(through())).to.include(`does not connect to ${listener.address}`);
+    expect(await failureOf(await through())).to.include(`does not connect to ${listener.address}`);
   });
 
   it('closes the connection to a silent proxy', async () => {
     status = null;
-    expect(await failureOf(through(LOGIN, 200))).to.include(`${proxyAt} did not answer`);
+    expect(await failureOf(await through(LOGIN, 200))).to.include(`${proxyAt} did not answer`);
     await eventually(() => sockets.size === 0, 'the connection ends');
   });
 
   it('does not take a dead proxy for a dead peer', async () => {
     proxy.close();
-    expect(await failureOf(through())).to.include('cannot use the proxy: nothing listens at');
-    expect(await isListening(through(), listener.address)).to.equal(true);
+    expect(await failureOf(await through())).to.include('cannot use the proxy: nothing listens at');
+    expect(await isListening(await through(), listener.address)).to.equal(true);
   });
 });
 
