@@ -16,7 +16,6 @@ import { bodyDigest } from '../src/wire/digest.js';
 import type { MessageOf, Update } from '../src/wire/messages.js';
 import { ORIGINS, queryOf, updateOf } from './samples.js';
 import type { MicroCase } from './stopwatch.js';
-import { NEWEST_PROTOCOL } from '../src/wire/versions.js';
 
 const GROUP = 64;
 /** Updates that one core takes before a new one takes its place: a log that grows for ever would not fit. */
@@ -117,7 +116,6 @@ class Core {
       role: 'frontend',
       name: 'fe-1' as Name,
       address: '',
-      protocol: NEWEST_PROTOCOL,
     });
     const peers = ORIGINS.filter((each) => each !== origin);
     for (const [at, peer] of peers.entries()) {

@@ -15,7 +15,6 @@ import { retirementOf } from '../../src/replica/members/newcomers.js';
 import { ZERO_BALLOT } from '../../src/timestamp/ballot.js';
 import type { VectorTimestamp } from '../../src/timestamp/vector-timestamp.js';
 import type { Retired } from '../../src/wire/messages/membership.js';
-import { NEWEST_PROTOCOL } from '../../src/wire/versions.js';
 
 /** Identifies start number `start` of a member of a formed cluster, at the newest version. */
 export const identityOf = (name: Name, memberId: MemberId, start = 1): ReplicaIdentity => ({
@@ -37,7 +36,6 @@ export const frontendNamed = (name: string): Counterpart => ({
   role: 'frontend',
   name: name as Name,
   address: '',
-  protocol: NEWEST_PROTOCOL,
 });
 
 /** The first snapshot of a formed cluster. */

@@ -20,7 +20,6 @@ export const IMPORT: OperationDescription = {
 /** For some lists of rows, by their digests, how many of their rows an import has passed. */
 export type ImportProgress = Readonly<Record<string, number>>;
 
-/** Only `rows` is known to protocol 12, whose members reject the other entries instead of misreading them. */
 export type ImportEntry = { readonly name: string } & (
   | /** Rows to add. A row is what `db.ensure` takes, and may also have its counters. */
   { readonly rows: readonly unknown[] }

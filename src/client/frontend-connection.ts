@@ -11,7 +11,6 @@ import type { CloseReason, Connection, Transport } from '../platform/ports/trans
 import { AddressBook, withoutScheme } from '../platform/runtime/address-book.js';
 import { type LinkId, Links } from '../platform/runtime/links.js';
 import { Backoff } from '../platform/runtime/retry.js';
-import { PROOF_PROTOCOL, withoutProof } from '../wire/lookup-proof.js';
 import { PROTOCOL_VERSIONS } from '../wire/codec.js';
 import {
   type ClientHello,
@@ -183,12 +182,7 @@ export class FrontendConnection {
 
   send(message: ClientToFrontend): void {
     if (this.#link === null || this.#address === null) return;
-    const lacksProofs = this.#links.protocolOf(this.#link) < PROOF_PROTOCOL;
-    const isChanged = lacksProofs && message.kind === 'client-update';
-    this.#links.send(
-      this.#link,
-      isChanged ? { ...message, args: withoutProof(message.args) } : message,
-    );
+    this.#links.send(this.#link, message);
   }
 
   /** Moves to the next front end that answers a hello. Keeps the connection if none does. */

@@ -32,11 +32,10 @@ export function onLinkUp(
 ): void {
   const { state } = turn;
   if (counterpart.role === 'frontend') {
-    const { name, address, protocol } = counterpart;
+    const { name, address } = counterpart;
     state.frontends.set(link, {
       name,
       address,
-      protocol,
       ...(counterpart.isAtBranch === true && { isAtBranch: true }),
     });
     state.telling.frontendChanges++;

@@ -7,9 +7,6 @@ import type { Arguments } from './arguments.js';
 
 export const LOOKUP_PROOF = '!found';
 
-/** A process of an earlier protocol takes the proof for an unknown argument. */
-export const PROOF_PROTOCOL = 13;
-
 export function withoutProof(args: Arguments): Arguments {
   if (args[LOOKUP_PROOF] === undefined) return args;
   const { [LOOKUP_PROOF]: _, ...others } = args;

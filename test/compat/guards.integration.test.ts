@@ -5,7 +5,6 @@ import { resolve } from 'node:path';
 import { expect } from 'chai';
 import { reservePorts } from '../../lab/processes/ports.js';
 import { connect, type HearsayError } from '../../src/index.js';
-import { until } from '../tools/cli/hearsay-process.js';
 import { Installation, type Server } from './installation.js';
 
 const BUILD = process.env['PREVIOUS_RELEASE'];
@@ -14,7 +13,7 @@ const SOURCE = `import { defineService } from 'hearsay';
 import { z } from 'zod';
 const team = z.string();
 export default defineService({
-  name: 'shop', edition: 3,
+  name: 'shop',
   tables: { orders: { key: { team, id: z.string() }, columns: { cents: z.int() } } },
   scopes: { ofTeam: { by: ['team'], tables: ['orders'], queries: ['prices'], allow: (db, { team }, { user }) => user === team } },
   queries: { prices: { args: z.object({ team }), run: (db, { team }) => db.all('SELECT cents FROM orders WHERE team = ?', [team]).map((row) => row.cents) } },
@@ -75,13 +74,10 @@ describe('a cluster of which half runs the previous release', function () {
     expect(body['value']).to.deep.equal([49, 49]);
   });
 
-  it('refuses a chosen value at the new front end, and sends a proof to no old one', async () => {
+  it('refuses a chosen value at each front end', async () => {
     const chosen = { team: 'bob', cents: 1 };
-    expect(await post(now, 'update/order?user=bob', chosen)).to.include({ status: 409 });
-    const bob = await connect(old.url, { user: 'bob' });
-    const update = await bob.prepare('order', { team: 'bob' });
-    await bob.send({ ...update, args: { ...update.args, '!found': '1.proof' } });
-    await bob.close();
+    for (const server of [old, now])
+      expect(await post(server, 'update/order?user=bob', chosen)).to.include({ status: 409 });
   });
 
   it("gives a scope's rows to no other caller of the new front end", async () => {
@@ -97,11 +93,10 @@ describe('a cluster of which half runs the previous release', function () {
     await bob.close();
   });
 
-  it('proves lookups once the old front end has gone', async () => {
-    old.process.kill('SIGKILL');
-    await until('a proof', async () => {
-      const { body } = await post(now, 'lookup/order?user=ann', { team: 'ann' });
-      return '!found' in body || null;
-    });
+  it('proves lookups at each front end', async () => {
+    for (const server of [old, now]) {
+      const { body } = await post(server, 'lookup/order?user=ann', { team: 'ann' });
+      expect(body).to.have.property('!found');
+    }
   });
 });

@@ -1,6 +1,6 @@
 /** A build of hearsay, installed in a temporary project that has the services of the releases. */
 
-import { cpSync, mkdirSync, readFileSync, symlinkSync } from 'node:fs';
+import { mkdirSync, readdirSync, readFileSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { expect } from 'chai';
@@ -23,6 +23,10 @@ export const OLD_EDITIONS: Readonly<Record<string, 1 | 2>> = {
   ...{ till: 2, desk: 2, wiki: 2, raffle: 2, handbook: 2 },
 };
 
+/** Returns a recorded service after the upgrade step that removes `edition: 3`. */
+export const currentSourceOf = (path: string): string =>
+  readFileSync(path, 'utf8').replace('edition: 3,', '');
+
 export interface Server {
   readonly process: HearsayProcess;
   readonly url: string;
@@ -41,7 +45,8 @@ export class Installation {
     mkdirSync(this.path('node_modules'));
     symlinkSync(imported, this.path('node_modules/hearsay'), 'junction');
     symlinkSync(join(build, 'node_modules/zod'), this.path('node_modules/zod'), 'junction');
-    cpSync(recorded('services'), this.#project.folder, { recursive: true });
+    for (const file of readdirSync(recorded('services')))
+      this.#project.write(file, currentSourceOf(recorded('services', file)));
     this.#project.write('load.mjs', 'export const load = (name) => import(name);');
   }
 

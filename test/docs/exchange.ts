@@ -10,7 +10,7 @@ const other = VectorTimestamp.of([['rm-2.b8d1s4zz~0q9c2e' as Origin, 300]]);
 const stamp = { physicalMs: 1_700_000_000_000, logical: 0 };
 
 export const EXCHANGE: Readonly<Record<string, readonly Message[]>> = {
-  'the client says hello': [{ kind: 'hello', role: 'client', protocol: [12, 12], service: 'kv' }],
+  'the client says hello': [{ kind: 'hello', role: 'client', protocol: [13, 13], service: 'kv' }],
   'an update': [
     {
       kind: 'client-update',

@@ -42,7 +42,7 @@ function membersOf(name: string, source: string): string[] {
 }
 
 /** These fields concern only the data of earlier releases, and so belong to upgrades.md. */
-const FOR_OLD_DATA = ['edition', 'editionSince', 'opensOldData'];
+const FOR_OLD_DATA = ['editionSince', 'opensOldData'];
 
 describe('docs/reference/library.md', () => {
   it('has every name that the library exports, and no other', () => {

@@ -52,7 +52,7 @@ fieldsOf<{ x: 1; y?: 1 }>()(['x']);
 describe('an unknown field of a definition', () => {
   const lookup = { found: args, look: allow, lock: allow };
   const cases: [fields: object, complaint: string][] = [
-    [{ editon: 3 }, '`editon` is unknown: did you mean edition?'],
+    [{ verison: 3 }, '`verison` is unknown: did you mean version?'],
     [{ schema: { forcd: '' } }, '`schema.forcd` is unknown: did you mean forced?'],
     [{ scopes: { by: [], tables: ['books'] } }, 'write scopes: { NAME'],
     [{ queries: { list: { ...list, check: allow } } }, '`list.check` would never run'],
@@ -113,7 +113,8 @@ describe('the advice about a definition', () => {
 
   const cases: [mistake: object, advice: string, followed: object, earlier?: object][] = [
     [{ edition: 2 }, 'first run "hearsay upgrade" with this file; then remove that line', {}],
-    [{ edition: 1 }, 'declares `edition: 1`', { edition: 3 }],
+    [{ edition: 1 }, 'declares `edition: 1`: if it has data', {}],
+    [{ edition: 3 }, 'declares `edition: 3`: remove that line', {}],
     [{ tables: undefined }, 'declare `tables`', {}],
     [{ tables: undefined, schema: asSql }, 'declare each table in `tables`', {}],
     [

@@ -49,7 +49,7 @@ describe('the handshake', () => {
   }
 
   for (const [protocol, words] of [
-    [[3, 11], /speaks protocol 11 at most, and its peer needs 12; upgrade hearsay at /],
+    [[3, 12], /speaks protocol 12 at most, and its peer needs 13; upgrade hearsay at /],
     [[98, 99], /needs protocol 98, and its peer speaks \d+ at most; upgrade hearsay at that peer/],
   ] as const)
     it(`rejects protocols ${protocol.join(' to ')}, and names the side to upgrade`, async () => {

@@ -77,17 +77,6 @@ export const RECORDING_MUTANTS: readonly Mutant[] = [
     test: RELEASES,
   },
   {
-    id: 'earlier-edition-admitted',
-    rule: 'N5',
-    about: 'a process admits a peer whose data need hearsay upgrade',
-    wrappers: [
-      wrap<typeof signature>('src/server/shared/signatures/signature.ts', {
-        refusalOfEdition: () => () => null,
-      }),
-    ],
-    test: { file: 'test/world/releases/rollout.test.ts', title: 'of an earlier edition' },
-  },
-  {
     id: 'trials-ignore-each-other',
     rule: 'N6',
     about: 'the primary tries each update of a group without the earlier updates',

@@ -49,10 +49,12 @@ export function expectConverted(db: Database, service: string, version: number):
     );
 }
 
-/** Throws InvariantError for a service that declares other rules. */
-export function expectCurrentEdition(service: string, edition: unknown = 3): void {
+/** Throws InvariantError for a service that still chooses its rules. */
+export function expectNoEdition({ name, edition }: { name: string; edition?: unknown }): void {
+  const first =
+    edition === 3 ? '' : 'if it has data, first run "hearsay upgrade" with this file; then ';
   assert(
-    edition === 3,
-    `${service} declares \`edition: ${show(edition)}\`: if it has data, first run "hearsay upgrade" with this file; then remove that line; ${STEPS}`,
+    edition === undefined,
+    `${name} declares \`edition: ${show(edition)}\`: ${first}remove that line; ${STEPS}`,
   );
 }

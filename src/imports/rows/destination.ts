@@ -13,11 +13,8 @@ import type { Service } from '../../engine/service/define.js';
 import type { StateDatabase } from '../../platform/ports/database.js';
 
 export interface Destination {
-  /** Throws HearsayError unless it has these tables, and takes the rows. `needsStored` is true for an export or a correction. */
-  expectFit(
-    tables: readonly MergedTable[],
-    wish: Readonly<Record<'isDryRun' | 'needsStored', boolean>>,
-  ): Promise<void>;
+  /** Throws HearsayError unless it has these tables, and takes the rows. */
+  expectFit(tables: readonly MergedTable[], wish: { readonly isDryRun: boolean }): Promise<void>;
   select(sql: string): Promise<Pick<SqlAnswer, 'rows' | 'truncated'>>;
   /** Returns how many bytes the state may grow before it reaches its quota, and whether new rows will need no notes (rule N21). */
   room(): Promise<Room>;
@@ -31,9 +28,6 @@ interface Room {
   readonly isBackdated: boolean;
 }
 
-/** The protocol of the first release that backdates imported rows. */
-const BACKDATING_PROTOCOL = 13;
-
 /** Later updates wait longer, so that an import outlasts a failover or a restart. */
 const FIRST_ANSWER_MS = 10_000;
 
@@ -43,29 +37,11 @@ export function runningCluster(
   client: Pick<PageClient, 'query' | 'update' | 'service' | 'status'>,
   service: string,
 ): Destination {
-  let notesProgress = true;
   const update = async (args: ImportArguments, timeoutMs: number): Promise<ImportResult> =>
     (await client.update(IMPORT.name, args, { timeoutMs })).result as ImportResult;
 
-  /** Sends an update without rows. It fails soon if the user may not import, or the cluster cannot. */
-  async function expectWritable(needsStored: boolean): Promise<void> {
-    // A process of protocol 12 rejects or drops `done`.
-    const { done } = await update({ tables: [], done: {} }, FIRST_ANSWER_MS).catch(
-      (error: unknown) => {
-        if (!(error instanceof HearsayError && error.code === 'INVALID')) throw error;
-        return update({ tables: [] }, FIRST_ANSWER_MS);
-      },
-    );
-    notesProgress = done !== undefined;
-    if (needsStored && !notesProgress)
-      throw new HearsayError(
-        'VERSION',
-        'an export and --replace need this release in the whole cluster: finish the upgrade first',
-      );
-  }
-
   return {
-    async expectFit(tables, { isDryRun, needsStored }) {
+    async expectFit(tables, { isDryRun }) {
       if (client.service !== service)
         throw new HearsayError(
           'INVALID',
@@ -90,7 +66,8 @@ export function runningCluster(
           `the cluster has ${itsKey === undefined ? `no table ${name}` : `other columns in ${name}`}: ${SAME_BUILD}`,
         );
       }
-      if (!isDryRun) await expectWritable(needsStored);
+      // An update without rows fails soon if the user may not import, or the cluster cannot.
+      if (!isDryRun) await update({ tables: [] }, FIRST_ANSWER_MS);
       await listing;
     },
 
@@ -100,11 +77,7 @@ export function runningCluster(
       const status = await client.status();
       const isBackdated =
         status.members.every(
-          (member) =>
-            member.status.value !== 'UNREACHABLE' &&
-            (member.protocol ?? 0) >= BACKDATING_PROTOCOL &&
-            !member.awaited?.length &&
-            !member.clusterVersionHeldBy?.length,
+          (member) => member.status.value !== 'UNREACHABLE' && !member.awaited?.length,
         ) && (status.branches ?? []).every(({ absentMs }) => absentMs === 0);
       const rooms = replicasOf(status).flatMap(({ quota }) =>
         quota ? { bytes: quota.bytes - quota.usedBytes, quotaBytes: quota.bytes, isBackdated } : [],
@@ -112,8 +85,7 @@ export function runningCluster(
       return rooms.reduce((least, room) => (room.bytes < least.bytes ? room : least), UNLIMITED);
     },
 
-    send: async (args) =>
-      (await update(notesProgress ? args : { tables: args.tables }, LIMITS.timeoutMs)).added,
+    send: async (args) => (await update(args, LIMITS.timeoutMs)).added,
   };
 }
 

@@ -16,7 +16,7 @@ import { Findings } from './findings.js';
 import { growthBy } from './growth.js';
 import { findInputs } from './inputs.js';
 import { Names, type Rename } from './names.js';
-import { assign, InputReader, valuesIn } from './read-inputs.js';
+import { assign, InputReader } from './read-inputs.js';
 import { RelationCheck } from './relations.js';
 import { RowOrder } from './row-order.js';
 import type { ScratchDatabase, StagedTable } from './stage.js';
@@ -113,11 +113,9 @@ async function check(
     schemaHash: service.schemaHash,
     hasFiles: request.storeFiles !== undefined,
   };
-  const needsStored =
-    replaces || assignments.some(({ input }) => valuesIn(input, wish) === 'stored');
   await destination.expectFit(
     assignments.map(({ table }) => table),
-    { isDryRun, needsStored },
+    { isDryRun },
   );
 
   const { database, release } = await openScratchDatabase(world.folder);
@@ -170,7 +168,7 @@ async function expectRoom(
   throw new HearsayError(
     'TOO_LARGE',
     `the rows need about ${describeBytes(Math.ceil(growth))}, but only ${describeBytes(Math.floor(room))} are free below ${100 * (1 - SPARED_SHARE)}% of the quota, so nothing was written: ` +
-      `raise --quota at all replicas${isBackdated ? '' : ', or import when all replicas run this release and are connected, because each row then needs less room'}`,
+      `raise --quota at all replicas${isBackdated ? '' : ', or import when all replicas are connected, because each row then needs less room'}`,
   );
 }
 

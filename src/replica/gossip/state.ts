@@ -304,10 +304,7 @@ export interface GossipState {
   readonly awaitingTip: Set<Ticket>;
   /** Front ends to acknowledge once the record at a position is durable. */
   readonly unacknowledged: Map<number, Receipt[]>;
-  readonly frontends: Map<
-    LinkId,
-    MemberAddress & { readonly protocol: number; readonly isAtBranch?: true }
-  >;
+  readonly frontends: Map<LinkId, MemberAddress & { readonly isAtBranch?: true }>;
   readonly peers: Map<Name, Peer>;
   readonly peerByLink: Map<LinkId, Peer>;
   /** The peers without the branches. */

@@ -7,6 +7,7 @@ import { isReservedOrigin, type MemberId, memberOf } from '../../base/ids.js';
 import { LIMITS } from '../../base/limits.js';
 import type { Membership } from '../../log/membership.js';
 import type { Retired } from '../../wire/messages/membership.js';
+import { OLDEST_PROTOCOL } from '../../wire/versions.js';
 import type { LinkId } from '../interface/events.js';
 import { send } from '../gossip/turn.js';
 import { isDispensable } from './ending.js';
@@ -25,7 +26,7 @@ export function tellConfiguration({ state, effects }: MembersTurn, link: LinkId)
       configuration,
       cut: isActivated ? membership.normalise(cut).timestamp : null,
       frontends: frontendsOf(state),
-      frontendProtocol: Math.min(...Array.from(state.frontends.values(), (each) => each.protocol)),
+      frontendProtocol: OLDEST_PROTOCOL,
       ...(standsIn !== null && { standsIn: standsIn.isNeeded ? 'needed' : 'idle' }),
     },
   });

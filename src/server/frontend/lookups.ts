@@ -33,8 +33,6 @@ export interface FrontendLookupsInit {
   readonly service: Pick<Service, 'lookUp'>;
   readonly outside: Outside;
   readonly found: Pick<FoundValues, 'add' | 'withProof'>;
-  /** Whether this client, and each front end that it may turn to, knows the proof of a lookup. */
-  readonly takesProof: (client: LinkId) => boolean;
   readonly scheduler: Scheduler;
   readonly problems: Pick<ProblemLog, 'tellFault'>;
   readonly callers: Pick<Callers, 'add'>;
@@ -69,7 +67,7 @@ export class FrontendLookups {
     request: WithCaller<ClientLookup>,
     send = (message: LookedUp | Failed): void => this.#init.send(client, message),
   ): void {
-    const { scheduler, found, takesProof } = this.#init;
+    const { scheduler, found } = this.#init;
     const { requestId, operation, user, timeoutMs } = request;
     if (!this.#hasRoomFor(client)) {
       const message = 'too many lookups are under way at this front end; try again in 1 s';
@@ -97,7 +95,7 @@ export class FrontendLookups {
       if (message.kind === 'failed') return answer(message);
       const call = { operation, args: message.args, user };
       found.add(call);
-      answer(takesProof(client) ? { ...message, args: found.withProof(call) } : message);
+      answer({ ...message, args: found.withProof(call) });
     });
   }
 

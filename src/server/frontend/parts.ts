@@ -26,7 +26,6 @@ import type { ProblemLog } from '../../platform/runtime/problem-log.js';
 import type { RecentFaults } from '../../platform/runtime/recent-faults.js';
 import type { Outside } from '../../engine/contract/contract.js';
 import type { Service } from '../../engine/service/define.js';
-import { PROOF_PROTOCOL } from '../../wire/lookup-proof.js';
 import type { MemberAddress } from '../../wire/messages.js';
 import type { Address, FrontendFlags } from '../flags.js';
 import type { OperationMeter } from './metrics.js';
@@ -152,16 +151,7 @@ export function partsOf(components: FrontendComponents, init: FrontendInit, core
   const { zone = null, control = null, inspect = null } = init;
   const versionsOf = rollout.versionsOf.bind(rollout);
   const found = new FoundValues(components.scheduler, components.seals);
-  const takesProof = (client: LinkId): boolean =>
-    core.cluster.leastFrontendProtocol >= PROOF_PROTOCOL &&
-    (callers.get(client)?.kind !== 'socket' || links.protocolOf(client) >= PROOF_PROTOCOL);
-  const lookups = new FrontendLookups({
-    ...context,
-    service: limitedService,
-    send: answer,
-    found,
-    takesProof,
-  });
+  const lookups = new FrontendLookups({ ...context, service: limitedService, send: answer, found });
   return {
     ...context,
     moves,

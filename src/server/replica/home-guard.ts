@@ -4,7 +4,6 @@ import { HearsayError } from '../../base/errors.js';
 import { isName, nameOf } from '../../base/ids.js';
 import { IMPORT } from '../../base/import-update.js';
 import { isSlipOf, show } from '../../base/text/phrases.js';
-import { HOMES_VERSION } from '../../compat/release.js';
 import type { Tried } from '../../engine/execution/index.js';
 import type { DeclaredHomes } from '../../engine/recorded/index.js';
 import { branchesIn } from '../../log/membership.js';
@@ -49,7 +48,6 @@ export class HomeGuard implements DriverPart {
     const { state, service } = this.#context;
     const { declared } = this.#homes;
     if (state.forced.role !== 'primary' || isEmpty(declared)) return;
-    if (state.membership.configuration.version < HOMES_VERSION) return;
     if (!service.engine.supervisor.isReady || isWithin(declared, service.homesInForce)) return;
     if (!this.#peers.members.every(({ signature }) => isWithin(declared, signature.homes))) return;
     if (this.#submitted !== null && state.forced.pending.has(keyOf(this.#submitted))) return;

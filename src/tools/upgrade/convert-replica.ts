@@ -6,7 +6,6 @@ import { readMetadata, writeMetadata } from '../../server/replica/metadata.js';
 import { hasRunAlready } from '../../server/replica/peer-versions.js';
 import { newNote, readNote, writeNote } from '../../server/replica/rejoin/rejoin-note.js';
 import { OldReplica, type OldReplicaInit } from './old-replica.js';
-import { declaredEditionOf } from './old-service.js';
 import {
   convertSnapshot,
   inStoppedReplica,
@@ -60,7 +59,7 @@ async function expectOwnService(
   stored: number,
   { journal }: StoppedReplica,
 ): Promise<void> {
-  const declared = declaredEditionOf(old.definition);
+  const declared = old.declaredEdition;
   if (old.hasAdopted ? await hasRunAlready({ journal, service: old.service }) : declared >= stored)
     return;
   throw new HearsayError(

@@ -17,9 +17,11 @@ type Definition = ServiceInput<Schemas, Schemas>;
 export interface OldService extends Observations {
   readonly service: Service;
   readonly edition: OldEdition;
+  /** The source's own line. Without that line, the service has run under edition 1. */
+  readonly declaredEdition: number;
   /** The source declares edition 3. A kill has kept an earlier release from saving a snapshot with it. */
   readonly hasAdopted: boolean;
-  /** As its file has it. */
+  /** As its file has it, without `edition`. */
   readonly definition: Definition;
 }
 
@@ -28,30 +30,30 @@ const LIMITS_OF_EDITION_1: Partial<ServiceLimits> = {
   applyBytes: Number.POSITIVE_INFINITY,
 };
 
-/** Returns the edition that a service declares. Without that line, it has run under edition 1. */
-export const declaredEditionOf = ({ edition = 1 }: { readonly edition?: number }): number =>
-  edition;
-
 /** `load` must run `defineService` for the first time. Without `stored`, the service's own line chooses the rules. */
 export async function loadOldService(
   load: () => Service | Promise<Service>,
   stored?: OldEdition,
 ): Promise<OldService> {
   const defined = new Map<string, Omit<OldService, 'service'>>();
-  const service = await withReplayer((definition) => {
-    const edition = stored ?? (declaredEditionOf(definition) === 1 ? 1 : 2);
+  const service = await withReplayer((source: Definition & { readonly edition?: number }) => {
+    const { edition: declaredEdition = 1, ...definition } = source;
+    const edition = stored ?? (declaredEdition === 1 ? 1 : 2);
     const observations: Observations = { usingSql: new Set(), functions: new Set() };
     defined.set(definition.name, {
       edition,
-      hasAdopted: definition.edition === 3,
+      declaredEdition,
+      hasAdopted: declaredEdition === 3,
       definition,
       ...observations,
     });
     // A source that no longer declares edition 2 is written for today's rules.
-    if (edition === 2 && declaredEditionOf(definition) !== 2)
+    if (edition === 2 && declaredEdition !== 2)
       return { definition: { ...definition, opensOldData: true }, hooks: {} };
+    // Editions 1 and 2 ran each migration as a whole, at the start.
+    const since = declaredEdition < 3 && { editionSince: definition.version };
     return {
-      definition: replaying(definition, edition, observations),
+      definition: replaying({ ...definition, ...since }, edition, observations),
       hooks: GUARD_HOOKS[edition],
     };
   }, load);
@@ -69,7 +71,7 @@ function replaying(
   edition: OldEdition,
   observations: Observations,
 ): Definition {
-  const { version, limits } = definition;
+  const { limits } = definition;
   const forget = definition.forget?.bind(definition);
 
   function asItRan<Result>(
@@ -96,8 +98,6 @@ function replaying(
   return {
     ...definition,
     opensOldData: true,
-    // These editions ran each migration as a whole, at the start.
-    ...(declaredEditionOf(definition) < 3 && { editionSince: version }),
     ...(edition === 1 && { limits: { ...LIMITS_OF_EDITION_1, ...limits } }),
     ...(forget && {
       forget: (db, before) => asItRan(db, 'forget', null, (old) => forget(old, before)),

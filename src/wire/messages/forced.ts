@@ -27,7 +27,6 @@ import {
   timestamp,
   type ValueOf,
   whole,
-  since,
 } from '../fields.js';
 import { entry, forcedOutcome, trial } from '../log-fields.js';
 
@@ -69,7 +68,7 @@ export const requestedUpdate = {
 
 export const entries = list(entry, LIMITS.gossipRecords);
 
-/** Why a replica has declined an update, if the front end acts on that. `home` needs protocol 13. */
+/** Why a replica has declined an update, if the front end acts on that. */
 export const cause = optional(
   oneOf(['missing-row', 'causal-read', 'other-ordering', 'rollout', 'home']),
 );
@@ -93,7 +92,7 @@ export const FORCED_MESSAGES = {
     copies: whole(),
     latest: stamp,
     /** If a branch has decided the update: a replica with these records has the decision (rule Q6). */
-    heldAs: since(13, optional(timestamp)),
+    heldAs: optional(timestamp),
   }),
 
   /** A backup passes an update on to the primary. */

@@ -17,7 +17,6 @@ import {
   publicKey,
   requestId,
   flagOrFalse,
-  since,
   text,
   timestamp,
   type ValueOf,
@@ -32,7 +31,7 @@ const frontends = list(address, MOST_PROCESSES);
 const hash = text(64);
 /** The snapshot and byte at which a download continues. Null asks for a new snapshot. */
 const resume = nullable(fields({ hash, offset: whole() }));
-/** Always true. Without it, a replica of protocol 12 would hash the whole snapshot before the first piece. */
+/** Always true, and ignored. Protocol 13 has this position. */
 const isStreamed = flagOrFalse;
 const part = {
   hash,
@@ -52,8 +51,8 @@ export const MEMBERSHIP_MESSAGES = {
     frontends,
     /** The sender is retired, and serves until its next identity can. `needed`: it has served during the cut (rule D12). */
     standsIn: optional(oneOf(['idle', 'needed'])),
-    /** The lowest protocol among the replica's front ends (rule A50). */
-    frontendProtocol: since(13, optional(whole())),
+    /** Always `OLDEST_PROTOCOL`. Without it, a front end of release 0.9.0 would prove no lookup (rule A50). */
+    frontendProtocol: optional(whole()),
   }),
 
   /** The front ends to which a client can fail over. */
@@ -90,25 +89,20 @@ export const MEMBERSHIP_MESSAGES = {
   'get-snapshot': message(65, 'joiner > replica', { resume, isStreamed }),
   'snapshot-part': message(66, 'replica > joiner', part),
   /** Answers a hello in place of `rejected`, from a process that has no running identity. */
-  'not-serving': message(
-    240,
-    'replica > joiner',
-    {
-      message: longText,
-      /** The sender has no data and knows no cluster, so the receiver may found one (rule C1). */
-      hasNoCluster: flag,
-      /** The sender's identity, if its data know the first members by name alone (rule C7). */
-      founderId: nullable(memberId),
-    },
-    { since: 13 },
-  ),
+  'not-serving': message(240, 'replica > joiner', {
+    message: longText,
+    /** The sender has no data and knows no cluster, so the receiver may found one (rule C1). */
+    hasNoCluster: flag,
+    /** The sender's identity, if its data know the first members by name alone (rule C7). */
+    founderId: nullable(memberId),
+  }),
   'get-backup': message(29, RELAYED_REQUEST, {
     requestId,
     name,
     resume,
     isStreamed,
     /** Asks only for the tables. With a `column`, the replica may leave out the rows that lack the `value`. */
-    rows: since(13, optional(fields({ column: text(), value: longText }))),
+    rows: optional(fields({ column: text(), value: longText })),
   }),
   'backup-part': message(19, RELAYED_REPLY, { requestId, ...part }),
 

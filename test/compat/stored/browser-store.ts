@@ -7,7 +7,7 @@ import type { AddressInfo } from 'node:net';
 import { build, type Plugin } from 'esbuild';
 import { ROOT } from '../../docs/pages.js';
 import { closePages, sharedBrowser } from '../../tools/page/browser.js';
-import { OLD_EDITIONS, type ServiceChoice } from '../installation.js';
+import { currentSourceOf, OLD_EDITIONS, type ServiceChoice } from '../installation.js';
 import type { IndexedDbDump } from './fixture.js';
 import type { Filled, Filling, Visit } from './visit-store.js';
 
@@ -20,6 +20,14 @@ const UPGRADED: Plugin = {
     bundler.onResolve({ filter: /^hearsay$/ }, ({ importer }) =>
       importer.endsWith('upgraded.mjs') ? null : { path: join(ROOT, SERVICES, 'upgraded.mjs') },
     ),
+};
+
+const CURRENT: Plugin = {
+  name: 'current',
+  setup: (bundler) =>
+    bundler.onLoad({ filter: /releases.services./ }, ({ path }) => ({
+      contents: currentSourceOf(path),
+    })),
 };
 
 /** With a service, the store holds its rows. Otherwise the store has optimistic functions. */
@@ -93,7 +101,7 @@ async function evaluate<Result>(service: ServiceChoice | null, call: string): Pr
   const { outputFiles } = await build({
     stdin: { contents: codeFor(service) + PAGE, resolveDir: ROOT },
     bundle: true,
-    plugins: service !== null && service.name in OLD_EDITIONS ? [UPGRADED] : [],
+    plugins: service !== null && service.name in OLD_EDITIONS ? [UPGRADED] : [CURRENT],
     write: false,
   });
   const browser = await sharedBrowser();

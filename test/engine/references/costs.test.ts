@@ -87,7 +87,6 @@ describe('the cost of a reference', () => {
     const remove = () =>
       replica.forced((tried) => tried.remove('customers', { tenant: 'acme', id: 'ann' }))[0];
     expect(JSON.stringify(remove())).to.contain('write fewer rows in one update');
-    replica.terms = { mayAbbreviate: true };
     expect(remove()).to.deep.equal({ kind: 'value', value: null });
     expect(['customers', 'orders', 'lines'].map((table) => replica.rows(table))).to.deep.equal([
       'acme:bob',

@@ -7,6 +7,7 @@ import { createServer as createTlsServer } from 'node:https';
 import type { AddressInfo, Server } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { getCACertificates, setDefaultCACertificates } from 'node:tls';
 import { expect } from 'chai';
 import { type CryptoKey, exportJWK, generateKeyPair, type JWK, SignJWT } from 'jose';
 import { z } from 'zod';
@@ -291,8 +292,7 @@ describe('an identity provider', () => {
     publish('/keys', jwkOf());
     const [authority, other] = [await makeAuthority('company'), await makeAuthority('other')];
     const server = createTlsServer(await makeCertificate(authority), serve);
-    const folder = mkdtempSync(join(tmpdir(), 'hearsay-authority-'));
-    const extra = process.env['NODE_EXTRA_CA_CERTS'];
+    const defaults = getCACertificates('default');
     const jwks = `https://127.0.0.1:${await portOf(server)}/keys`;
     try {
       expect(await open('', { jwks, ca: () => authority.cert }).verify()).to.equal('done');
@@ -301,13 +301,10 @@ describe('an identity provider', () => {
         expect(await verify()).to.match(/^UNAVAILABLE/);
         expect(warnings.join()).to.match(/--tls-ca.*NODE_EXTRA_CA_CERTS/);
       }
-      process.env['NODE_EXTRA_CA_CERTS'] = join(folder, 'extra.pem');
-      writeFileSync(join(folder, 'extra.pem'), authority.cert);
+      setDefaultCACertificates([authority.cert]);
       expect(await open('', { jwks, ca: () => other.cert }).verify()).to.equal('done');
     } finally {
-      if (extra === undefined) delete process.env['NODE_EXTRA_CA_CERTS'];
-      else process.env['NODE_EXTRA_CA_CERTS'] = extra;
-      rmSync(folder, { recursive: true });
+      setDefaultCACertificates(defaults);
       server.close();
     }
   });

@@ -31,7 +31,6 @@ class Lookups {
       service: { lookUp },
       outside: OUTSIDE,
       found: { add: () => {}, withProof: () => expect.fail('no client takes a proof') },
-      takesProof: () => false,
       explain: (_, error) => error,
       callers: { add: () => expect.fail('a service without permissions asks no replica') },
       run: () => {},

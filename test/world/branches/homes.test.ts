@@ -371,17 +371,6 @@ describe('a home', function () {
       }
     });
 
-    it('waits for the cluster version, because the previous release ignores it', async () => {
-      scene = new BranchScene({ service: empty, replicas: 1, branches: 1 });
-      ({ world } = scene);
-      world.versions = [1, 8];
-      for (const host of world.sites) host.versions = world.versions;
-      await world.start();
-      for (const { name } of world.sites) await upgrade(name, asSecond(till));
-      await world.run(5000);
-      expect(await sell(await stocked('rm-1', 9, 'br-1'))).to.equal(1);
-    });
-
     const countOf = (db: MergedDatabase<never>): unknown =>
       db.get('SELECT count(*) AS n FROM receipts')?.['n'];
     const NEW_UPDATES = {

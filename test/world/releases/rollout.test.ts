@@ -1,7 +1,6 @@
 /** A new version of a service rolls out, one machine with its replica and front end at a time (rules I). */
 
 import { expect } from 'chai';
-import { deflateSync, inflateSync, strFromU8, strToU8 } from 'fflate';
 import { HEARSAY_VERSION } from '../../../src/compat/release.js';
 import type { FrontendHost } from '../../../lab/sim/hosts/frontend-host.js';
 import { TappedTransport } from '../../../lab/sim/hosts/tapped-transport.js';
@@ -226,29 +225,6 @@ describe('the roll-out of a service', function () {
     const table = statusTable('till', status);
     expect(table).to.match(/^service version 2 \(\w{8}\), protocol \d+: rm-1, fe-1$/m);
     expect(table).to.match(/^service version 1 \(\w{8}\), protocol \d+: rm-2, rm-3, fe-2, fe-3$/m);
-  });
-
-  it('rejects a replica or front end of an earlier edition, and names the remedy', async () => {
-    const earlier = new Set<string>();
-    const change = (message: Message): Message => {
-      if (message.kind !== 'hello' || !('signature' in message) || !earlier.has(message.name))
-        return message;
-      const content = JSON.parse(strFromU8(inflateSync(message.signature as Uint8Array))) as object;
-      const signature = deflateSync(strToU8(JSON.stringify({ ...content, edition: 2 })));
-      return { ...message, signature };
-    };
-    await begin(1, { wrapTransport: (_, inner) => new TappedTransport(inner, { change }) });
-    earlier.add('rm-3').add('fe-3');
-    await run(3, firstTill);
-    await world.run(5000);
-    for (const name of earlier)
-      expect(world.said.join('\n')).to.match(
-        RegExp(`VERSION: ${name} runs a service of edition 1 or 2; .*"hearsay upgrade"`),
-      );
-    const { members } = await world.until((await world.client(['fe-1'])).status());
-    expect(members.map(({ id }) => id !== null)).to.deep.equal([true, true, false]);
-    earlier.clear();
-    await expectRest(world, 30_000);
   });
 
   it('lists the version of hearsay that each process runs', async () => {

@@ -57,7 +57,7 @@ describe('the check of an update', () => {
           for (const frame of encodeFrames([message])) connection.send(frame);
         }),
       );
-    await exchange({ kind: 'hello', role: 'client', protocol: [12, 12], service: '' }, 'hello');
+    await exchange({ kind: 'hello', role: 'client', protocol: [13, 13], service: '' }, 'hello');
     connection.accepted();
     const stamp = { physicalMs: world.scheduler.wallMs(), logical: 0 };
     send = (fields) => exchange(clientUpdate({ stamp, ...fields }), 'updated', 'failed');

@@ -1,10 +1,9 @@
 /** Downloads an identity provider's key set (JWKS), and explains each failure with its remedy. */
 
-import { readFile } from 'node:fs/promises';
 import http, { type IncomingMessage } from 'node:http';
 import https from 'node:https';
 import { text } from 'node:stream/consumers';
-import { rootCertificates, type SecureContextOptions } from 'node:tls';
+import { getCACertificates, type SecureContextOptions } from 'node:tls';
 import type { JWK } from 'jose';
 import { z } from 'zod';
 import { thrownText } from '../../../base/errors.js';
@@ -53,7 +52,8 @@ async function request(url: string, ca: Authorities, signal: AbortSignal): Promi
   const options = {
     headers: HEADERS,
     signal,
-    ca: ca && [...(await defaultAuthorities()), ca].flat(),
+    // The option replaces the default authorities, but `--tls-ca` often holds only the cluster's own.
+    ca: ca && [...getCACertificates('default'), ca].flat(),
   };
   const { get } = new URL(url).protocol === 'https:' ? https : http;
   const response = await new Promise<IncomingMessage>((resolve, reject) => {
@@ -61,13 +61,6 @@ async function request(url: string, ca: Authorities, signal: AbortSignal): Promi
   });
   const { statusCode: status = 0, headers } = response;
   return { status, location: headers.location, body: await text(response) };
-}
-
-/** The option `ca` replaces these, but `--tls-ca` often holds only the cluster's own authority. */
-async function defaultAuthorities(): Promise<string[]> {
-  // oxlint-disable-next-line node/no-process-env -- a setting of Node.js, whose version 20 cannot list these certificates
-  const extra = process.env['NODE_EXTRA_CA_CERTS'];
-  return [...rootCertificates, ...(extra ? [await readFile(extra, 'utf8')] : [])];
 }
 
 function describeFailure(cause: unknown, signal: AbortSignal): string {

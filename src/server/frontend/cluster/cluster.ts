@@ -66,8 +66,6 @@ export class FrontendCluster {
   readonly #init: FrontendClusterInit;
   readonly #finder: ReplicaFinder;
   readonly #frontends: KnownFrontends;
-  /** By the link of the replica that has reported it. */
-  readonly #frontendProtocols = new Map<LinkId, number>();
   readonly #relays: RelayChoice;
   readonly #pinning: Pinning;
   /** Null once the cluster is known. */
@@ -151,12 +149,6 @@ export class FrontendCluster {
 
   get frontends(): readonly MemberAddress[] {
     return this.#frontends.list();
-  }
-
-  /** The lowest protocol among the front ends that the replicas report, or 0 if no replica reports one. */
-  get leastFrontendProtocol(): number {
-    const reported = [...this.#frontendProtocols.values()];
-    return reported.length === 0 ? 0 : Math.min(...reported);
   }
 
   /** For `hearsay status`. */
@@ -335,8 +327,7 @@ export class FrontendCluster {
   }
 
   onConfiguration(link: LinkId, told: ConfigurationTold): void {
-    const { configuration, cut, frontends, frontendProtocol } = told;
-    if (frontendProtocol !== undefined) this.#frontendProtocols.set(link, frontendProtocol);
+    const { configuration, cut, frontends } = told;
     const { epoch } = this.identity;
     this.#pinning.onConfiguration(link, told, epoch);
     const only = this.#pinning.link;
@@ -356,7 +347,6 @@ export class FrontendCluster {
   /** Returns true if the link belonged to a replica. */
   onDown(link: LinkId): boolean {
     this.#unsure.delete(link);
-    this.#frontendProtocols.delete(link);
     if (!this.#replicas.delete(link)) return false;
     this.#finder.forget(link);
     this.#pinning.onReplicasChanged();

@@ -12,9 +12,8 @@ import type {
   Transport,
 } from '../../../platform/ports/transport.js';
 import { encodeFrames, helloIn } from '../../../wire/codec.js';
-import { type Hello, type Message, MESSAGES } from '../../../wire/messages.js';
+import { type Hello, type Message } from '../../../wire/messages.js';
 import type { NotServing } from '../../../wire/messages/membership.js';
-import { agreedVersion } from '../../../wire/versions.js';
 import { objectionToOperator } from '../../shared/operator-guard.js';
 
 export type OwnData = Pick<NotServing, 'hasNoCluster' | 'founderId'>;
@@ -104,10 +103,8 @@ export class SharedListener {
       }
       const data = hello && this.#init.onCaller?.(hello);
       const { code, message } = objection ?? new HearsayError('UNAVAILABLE', this.#init.reason());
-      const isAsked =
-        hello?.role === 'joiner' && agreedVersion(hello.protocol) >= MESSAGES['not-serving'].since;
       const answer: Message =
-        isAsked && data
+        hello?.role === 'joiner' && data
           ? { kind: 'not-serving', message, ...data }
           : { kind: 'rejected', code, message };
       for (const bytes of encodeFrames([answer])) connection.send(bytes);

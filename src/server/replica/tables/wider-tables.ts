@@ -11,7 +11,6 @@ import type { ReplicaContext } from '../components.js';
 import type { DriverPart } from '../parts.js';
 import type { PeerVersions } from '../peer-versions.js';
 
-const SINCE_PROTOCOL = 13;
 /** Clients retry at other front ends when a cut begins. Another form of their puts would then make second bodies (rule N3). */
 const MINORITY_MS = 60_000;
 
@@ -54,10 +53,8 @@ export class WiderTables implements DriverPart {
         (table) => this.own.includes(table) || !homes.declared.tables.includes(table),
       );
     for (const link of state.frontends.keys()) {
-      const { signature, versions } = peers.at(link) ?? {};
-      const layout = signature?.layout;
-      if (link === ended || layout === undefined || (versions?.protocol ?? 0) < SINCE_PROTOCOL)
-        continue;
+      const layout = peers.at(link)?.signature?.layout;
+      if (link === ended || layout === undefined) continue;
       const tables = isCutOff ? Object.keys(layout.tables) : this.#widerThan(layout);
       if (tables.join() === (this.#sent.get(link) ?? '')) continue;
       this.#sent.set(link, tables.join());

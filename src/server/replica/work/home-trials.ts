@@ -12,9 +12,6 @@ import { withDecision } from '../../../log/home-decision.js';
 import type { Assembly } from '../assembly.js';
 import { outcomeOf, TRIAL_MS } from './trials.js';
 
-/** A cluster with homes can read abbreviations. */
-const TERMS = { mayAbbreviate: true };
-
 export function runAtHome(replica: Assembly): void {
   const { state, service, loop, work, widerTables } = replica;
   while (state.forced.atHome.size > 0 && !loop.isStopped && work.supervisor.isReady) {
@@ -29,13 +26,7 @@ export function runAtHome(replica: Assembly): void {
     const tried =
       bodies.length === 0
         ? []
-        : service.tryForced(
-            bodies,
-            state.latest,
-            () => loop.nowMs() >= untilMs,
-            widerTables.own,
-            TERMS,
-          );
+        : service.tryForced(bodies, state.latest, () => loop.nowMs() >= untilMs, widerTables.own);
     const decisions = tried.map((each, at) => {
       const { call, body } = untried[at] as (typeof untried)[number];
       return [keyOf(call), decisionOf(replica, body, call.sent ?? call.digest, each)] as const;
