@@ -11,7 +11,7 @@ import { existsSync, readdirSync, rmSync, utimesSync, writeFileSync } from 'node
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
-import { bundleProduct, isBundled } from './bundles.mjs';
+import { bundleProduct, copySqlite, isBundled } from './bundles.mjs';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 const MODULE_FOLDERS = ['src', 'lab', 'test', 'bench', 'db', 'examples'];
@@ -88,6 +88,7 @@ process.env.GOGC ??= '400';
 const began = new Date();
 const named = Object.keys(PARTS).filter((part) => process.argv.includes(`--${part}`));
 const chosen = named.length > 0 ? named : Object.keys(PARTS);
+if (existsSync(join(root, 'src/engine'))) copySqlite();
 await Promise.all(chosen.map((part) => PARTS[part]())).catch((error) => {
   // esbuild has already printed its errors.
   if (error.errors === undefined) console.error(error);

@@ -35,7 +35,7 @@ const LOCK_POLL_MS = 200;
 /** The interval of the progress dots. */
 const DOT_MS = 1800;
 /** The development dependencies without which the product cannot be bundled. */
-const BUNDLING_PACKAGES = ['preact'];
+const BUNDLING_PACKAGES = ['msgpackr', 'pg-connection-string', 'pgpass', 'preact', 'sql.js', 'ws'];
 /** The packages that the type declarations need. A project that links to this folder also loads the peers from here. */
 const TYPING_PACKAGES = [
   'typescript',

@@ -117,7 +117,7 @@ export function shop(version, { price = 100 } = {}) {
       book: forced(
         { seat: z.int() },
         (db, { seat }, context) => {
-          if (seat < 1) throw refuse('no such seat');
+          if (seat < 1) return refuse('no such seat');
           const cents = price + (db.get('SELECT cents FROM fees')?.cents ?? 0);
           const { n } = db.get('SELECT coalesce(max(n), 0) + 1 AS n FROM seats');
           db.put('seats', { id: context.id, seat, n, cents });

@@ -2,7 +2,7 @@
 
 import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
-import { dirname } from 'node:path';
+import { dirname, join } from 'node:path';
 import { compileFunction } from 'node:vm';
 import type { Database } from 'sql.js';
 import { assert } from '../../base/assert.js';
@@ -52,14 +52,16 @@ const PATCHES = {
 };
 /** Emscripten turns this exception into a failed system call. `Wa` is the errno EINVAL. */
 const FAILED_CALL = Object.assign(new Error('the pages failed'), { name: 'ErrnoError', Wa: 28 });
-const OTHER_VERSION = 'sql.js is not the version that hearsay pins: run npm install';
+const OTHER_VERSION = 'sql.js is not the version that hearsay pins: run npm install, and build again';
 
 let compiled: { readonly newInit: () => SqlJsInit; readonly module: object } | null = null;
 
 /** The script of sql.js creates only one instance, so it runs again for each. It does not export its files. */
 function compile(): NonNullable<typeof compiled> {
   const require = createRequire(import.meta.url);
-  const filename = require.resolve('sql.js');
+  // The package's name also leads there from an application's bundle.
+  const folder = join(dirname(require.resolve('hearsay/package.json')), 'dist/src/sqlite');
+  const filename = join(folder, 'sql-wasm.cjs');
   let adapted = readFileSync(filename, 'utf8');
   for (const [text, replacement] of Object.entries(PATCHES)) {
     assert(adapted.includes(text), OTHER_VERSION);
@@ -71,8 +73,8 @@ function compile(): NonNullable<typeof compiled> {
     { filename },
   ) as (...given: unknown[]) => SqlJsInit;
   return {
-    newInit: () => script(require, filename, dirname(filename)),
-    module: new wasm.Module(withCollations(readFileSync(filename.replace(/\.js$/, '.wasm')))),
+    newInit: () => script(require, filename, folder),
+    module: new wasm.Module(withCollations(readFileSync(join(folder, 'sql-wasm.wasm')))),
   };
 }
 

@@ -192,10 +192,9 @@ function projectFiles(name: string, path: string, template: Template): Record<st
     ...(template.tools.length > 0 ? { devDependencies: testedVersionsOf(template.tools) } : {}),
     // npm warns of each package with install scripts that is not listed here.
     allowScripts: {
-      ...ownScriptsPolicy(source, path),
+      ...ownScriptsPolicy(source),
       'classic-level': false,
       esbuild: false,
-      'msgpackr-extract': false,
     },
   };
   return {

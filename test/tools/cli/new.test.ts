@@ -69,11 +69,9 @@ describe('hearsay new', () => {
     expect(readdirSync(folder)).to.deep.equal([]);
   });
 
-  it('lists a packed hearsay in allowScripts by the absolute path that npm matches', () => {
-    expect(ownScriptsPolicy('file:../h.tgz', join(folder, 'list'))).to.deep.equal({
-      [`file:${join(folder, 'h.tgz')}`]: false,
-    });
-    expect(ownScriptsPolicy('^0.1.0', folder)).to.deep.equal({ hearsay: false });
+  it('lists a packed hearsay in allowScripts by its relative path', () => {
+    expect(ownScriptsPolicy('file:../h.tgz')).to.deep.equal({ 'file:../h.tgz': false });
+    expect(ownScriptsPolicy('^0.1.0')).to.deep.equal({ hearsay: false });
   });
 
   it('names the place that npm got the package from', () => {

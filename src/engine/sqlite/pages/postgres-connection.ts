@@ -1,9 +1,10 @@
 /** A connection to PostgreSQL that outlasts a restart, a failover or a full server, and never waits without limit. */
 
 import { setTimeout as pause } from 'node:timers/promises';
-import pg from 'pg';
+import type { Client } from 'pg';
 import pgpass from 'pgpass';
 import { thrownText } from '../../../base/errors.js';
+import { pg } from './postgres-driver.js';
 import type { PostgresPlace } from './postgres-messages.js';
 import { type Environment, type ServerSettings, serversOf } from './postgres-url.js';
 
@@ -40,8 +41,8 @@ export class PostgresConnection {
   readonly #patienceMs: number;
   /** Leaves time to repeat a statement on a new connection. */
   readonly #statementMs: number;
-  #client: pg.Client | null = null;
-  #connecting: Promise<pg.Client> | null = null;
+  #client: Client | null = null;
+  #connecting: Promise<Client> | null = null;
   #isRelocking = false;
   #isClosed = false;
 
@@ -59,12 +60,12 @@ export class PostgresConnection {
   }
 
   /** Runs an idempotent action. After a transient failure, repeats the action on a new connection. */
-  async run<Result>(act: (client: pg.Client) => Promise<Result>): Promise<Result> {
+  async run<Result>(act: (client: Client) => Promise<Result>): Promise<Result> {
     const beganMs = performance.now();
     const patience = `${this.#patienceMs / 1000} s`;
     let failingSinceMs: number | null = null;
     for (;;) {
-      let client: pg.Client | null = null;
+      let client: Client | null = null;
       try {
         client = await this.#connected();
         return await act(client);
@@ -94,7 +95,7 @@ export class PostgresConnection {
     await Promise.race([this.#client?.end(), pause(PAUSE_MS)]);
   }
 
-  #connected(): Promise<pg.Client> {
+  #connected(): Promise<Client> {
     if (this.#client !== null) return Promise.resolve(this.#client);
     this.#connecting ??= this.#connect().finally(() => {
       this.#connecting = null;
@@ -103,7 +104,7 @@ export class PostgresConnection {
   }
 
   /** Connects to the first host that accepts writes. */
-  async #connect(): Promise<pg.Client> {
+  async #connect(): Promise<Client> {
     let failure: unknown;
     for (const server of serversOf(this.#init.url, this.#init.environment)) {
       try {
@@ -116,8 +117,8 @@ export class PostgresConnection {
     throw failure;
   }
 
-  async #logIn({ config, isTlsOptional }: ServerSettings): Promise<pg.Client> {
-    const client: pg.Client = new pg.Client({
+  async #logIn({ config, isTlsOptional }: ServerSettings): Promise<Client> {
+    const client: Client = new pg.Client({
       application_name: `hearsay ${this.#init.schema}`,
       connectionTimeoutMillis: this.#statementMs / 2,
       query_timeout: this.#statementMs,
@@ -138,7 +139,7 @@ export class PostgresConnection {
     }
   }
 
-  async #adopt(client: pg.Client): Promise<pg.Client> {
+  async #adopt(client: Client): Promise<Client> {
     try {
       await client.query(SETTINGS);
       const { rowCount } = await client.query('SELECT WHERE pg_is_in_recovery()');
@@ -153,7 +154,7 @@ export class PostgresConnection {
   }
 
   /** Waits for the lock, because the server may not have noticed yet that the previous session has ended. */
-  async #lock(client: pg.Client): Promise<void> {
+  async #lock(client: Client): Promise<void> {
     const text = `SELECT WHERE pg_try_advisory_lock(hashtext('hearsay'), hashtext($1))`;
     const untilMs = performance.now() + (this.#patienceMs * 2) / 3;
     while ((await client.query(text, [this.#init.schema])).rowCount === 0) {
@@ -166,7 +167,7 @@ export class PostgresConnection {
     }
   }
 
-  #drop(client: pg.Client): void {
+  #drop(client: Client): void {
     client.connection.stream.destroy();
     if (client !== this.#client) return;
     this.#client = null;
@@ -193,7 +194,7 @@ export class PostgresConnection {
   }
 }
 
-function storedPassword({ host, port, database, user }: pg.Client): Promise<string> {
+function storedPassword({ host, port, database, user }: Client): Promise<string> {
   return new Promise((resolve, reject) => {
     pgpass({ host, port, database, user }, (password) => {
       if (password !== undefined) resolve(password);

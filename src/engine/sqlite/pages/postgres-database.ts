@@ -6,6 +6,7 @@
 import { once } from 'node:events';
 import { MessageChannel, receiveMessageOnPort, Worker } from 'node:worker_threads';
 import { FatalError } from '../../../base/errors.js';
+import { hasCode } from '../../../platform/files/atomic-file.js';
 import type { StateDatabase } from '../../../platform/ports/database.js';
 import { blockWhile } from './block-while.js';
 import { PAGE_BYTES, type PageChanges, type PageStore } from './page-file.js';
@@ -27,6 +28,10 @@ export const openPostgresDatabase = async (place: PostgresPlace): Promise<StateD
 
 const ENDED: ThreadAnswer = { kind: 'failed', message: 'the PostgreSQL worker thread has exited' };
 
+const NO_DRIVER =
+  'a state in PostgreSQL needs the package pg: run "npm install pg" in the project that has hearsay, ' +
+  '"npm install --global pg" if hearsay is global, or "npm install" in a clone of hearsay';
+
 /** Opens or creates the store. Rejects with FatalError. */
 export async function openPostgresStore(place: PostgresPlace): Promise<PageStore> {
   const { port1: reads, port2 } = new MessageChannel();
@@ -47,7 +52,7 @@ export async function openPostgresStore(place: PostgresPlace): Promise<PageStore
     return store;
   } catch (error) {
     store.close();
-    throw error;
+    throw hasCode(error, 'MODULE_NOT_FOUND') ? new FatalError(NO_DRIVER, { cause: error }) : error;
   }
 }
 

@@ -3,13 +3,14 @@
  * the server releases when the connection ends.
  */
 
-import pg from 'pg';
+import type { Client } from 'pg';
 import { PAGE_BYTES, type PageChanges } from './page-file.js';
 import {
   ForeignStateError,
   type PostgresAccess,
   PostgresConnection,
 } from './postgres-connection.js';
+import { pg } from './postgres-driver.js';
 import type { PostgresPlace } from './postgres-messages.js';
 
 /** Pages a statement: 4 MB. */
@@ -58,7 +59,7 @@ export class PostgresTables {
     return row;
   }
 
-  async #createTables(writer: pg.Client): Promise<void> {
+  async #createTables(writer: Client): Promise<void> {
     const name = pg.escapeIdentifier(this.#place.schema);
     // PostgreSQL asks for the right to make a schema even where there is one.
     const there = 'SELECT 1 FROM pg_namespace WHERE nspname = $1';
@@ -122,7 +123,7 @@ export class PostgresTables {
     return `${pg.escapeIdentifier(this.#place.schema)}.${name}`;
   }
 
-  async #head(client: pg.Client): Promise<HeadRow | null> {
+  async #head(client: Client): Promise<HeadRow | null> {
     const { rows } = await client.query<HeadRow>(`SELECT * FROM ${this.#table('head')}`);
     return rows[0] ?? null;
   }
