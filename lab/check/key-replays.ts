@@ -135,9 +135,7 @@ export class KeyReplays<Effect> {
 
   #keyOf({ args }: HistoryOperation): Key<Effect> {
     const name = identityOf(args['key']);
-    let key = this.#keys.get(name);
-    if (key === undefined) this.#keys.set(name, (key = { steps: [], groups: new Map() }));
-    return key;
+    return this.#keys.getOrInsertComputed(name, () => ({ steps: [], groups: new Map() }));
   }
 
   #brokenStep(key: string, { found, leftBy, state }: BrokenStep): Finding {

@@ -139,8 +139,7 @@ class Ratings {
 
   of(user: string, movieId: unknown): number {
     const movie = identityOf(movieId);
-    let movies = this.#byUser.get(user);
-    if (movies === undefined) this.#byUser.set(user, (movies = new Map<string, number>()));
+    const movies = this.#byUser.getOrInsertComputed(user, () => new Map<string, number>());
     let register = movies.get(movie);
     if (register === undefined) {
       register = this.#builder.register(`the rating of movie ${movie} by user ${user}`, null);
@@ -176,8 +175,7 @@ class Tags {
     const text = args['tag'];
     // The service trims tags, and shows them trimmed.
     const tag = identityOf(typeof text === 'string' ? text.trim() : text);
-    let tags = this.#byMovie.get(movie);
-    if (tags === undefined) this.#byMovie.set(movie, (tags = new Map<string, Tag>()));
+    const tags = this.#byMovie.getOrInsertComputed(movie, () => new Map<string, Tag>());
     let entry = tags.get(tag);
     if (entry === undefined) {
       entry = { movie, tag, users: new Set(), writes: [], wasAbsent: false };

@@ -32,7 +32,12 @@ describe('an installed command', () => {
     copy.run(process.execPath, [...flags, program(), ...words], { env });
 
   before(() => {
-    copy = new ProjectCopy(['package.json', 'dist/src/program', 'dist/src/page']);
+    copy = new ProjectCopy([
+      'package.json',
+      'dist/src/program',
+      'dist/src/page',
+      'dist/src/sqlite',
+    ]);
     cpSync(join(PROJECT, 'dist/src/library'), copy.path('dist/src/library'), {
       recursive: true,
       filter: (path) => !path.endsWith('.map'),

@@ -49,10 +49,7 @@ export class DeclaredHomes {
   }
 
   inForce(db: Database): Homes {
-    let noted = this.#noted.get(db);
-    if (noted === undefined)
-      this.#noted.set(db, (noted = (readNote(db, NOTE) ?? NO_HOMES) as Homes));
-    return noted;
+    return this.#noted.getOrInsertComputed(db, () => (readNote(db, NOTE) ?? NO_HOMES) as Homes);
   }
 
   /** Puts further homes in force. None ever ends. */

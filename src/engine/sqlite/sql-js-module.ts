@@ -52,7 +52,8 @@ const PATCHES = {
 };
 /** Emscripten turns this exception into a failed system call. `Wa` is the errno EINVAL. */
 const FAILED_CALL = Object.assign(new Error('the pages failed'), { name: 'ErrnoError', Wa: 28 });
-const OTHER_VERSION = 'sql.js is not the version that hearsay pins: run npm install, and build again';
+const OTHER_VERSION =
+  'sql.js is not the version that hearsay pins: run npm install, and build again';
 
 let compiled: { readonly newInit: () => SqlJsInit; readonly module: object } | null = null;
 

@@ -37,9 +37,7 @@ export class CsvRecords {
     this.#layout = layout;
     this.#options = options;
     this.#line = this.headerLine = layout.line;
-    this.#opensQuote = new RegExp(
-      `(?:^|[\\r\\n]|${layout.separator.replace(/\W/, '\\$&')})[ \\t]{0,99}"`,
-    );
+    this.#opensQuote = new RegExp(`(?:^|[\\r\\n]|${RegExp.escape(layout.separator)})[ \\t]{0,99}"`);
   }
 
   /** Returns the rows that a piece completes. A piece ends with a line, and null ends the text. Throws HearsayError INVALID. */

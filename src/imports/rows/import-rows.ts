@@ -67,41 +67,37 @@ export async function importRows(
   request: ImportRequest,
   world: World,
 ): Promise<string[]> {
-  const cleanUps: (() => void)[] = [];
-  try {
-    const checked = await check(destination, request, world, (each) => cleanUps.push(each));
-    const { tables } = checked;
-    await expectRoom(destination, tables, request.service);
-    if (request.isDryRun)
-      return tables.map((staged) =>
-        summaryOf(
-          staged,
-          { added: staged.countOf('new'), changed: staged.countOf('changed') },
-          request,
-        ),
-      );
-    // The files go first, so that no row shows without its bytes.
-    const stored = (await request.storeFiles?.()) ?? [];
-    const written = await world.showing('importing', (onProgress) =>
-      send(destination, checked, onProgress),
+  using resources = new DisposableStack();
+  const checked = await check(destination, request, world, resources);
+  const { tables } = checked;
+  await expectRoom(destination, tables, request.service);
+  if (request.isDryRun)
+    return tables.map((staged) =>
+      summaryOf(
+        staged,
+        { added: staged.countOf('new'), changed: staged.countOf('changed') },
+        request,
+      ),
     );
-    return [
-      ...tables.map((staged) => summaryOf(staged, written.get(staged.table.name), request)),
-      ...stored,
-    ];
-  } finally {
-    for (const cleanUp of cleanUps) cleanUp();
-  }
+  // The files go first, so that no row shows without its bytes.
+  const stored = (await request.storeFiles?.()) ?? [];
+  const written = await world.showing('importing', (onProgress) =>
+    send(destination, checked, onProgress),
+  );
+  return [
+    ...tables.map((staged) => summaryOf(staged, written.get(staged.table.name), request)),
+    ...stored,
+  ];
 }
 
 async function check(
   destination: Destination,
   request: ImportRequest,
   world: World,
-  onEnd: (cleanUp: () => void) => void,
+  resources: DisposableStack,
 ): Promise<Checked> {
   const { path, service, notation, values, replaces = false, isDryRun = false } = request;
-  const found = await findInputs(path, notation, onEnd);
+  const found = await findInputs(path, notation, resources);
   const [names, findings] = [
     new Names(request.renames, notation.ignore),
     new Findings(found.inputs),
@@ -119,8 +115,8 @@ async function check(
   );
 
   const { database, release } = await openScratchDatabase(world.folder);
-  onEnd(() => database.close());
-  onEnd(release);
+  resources.defer(release);
+  resources.defer(() => database.close());
   database.begin();
   const reader = new InputReader(database as ScratchDatabase, names, findings, wish);
   const cluster = new ClusterRows(destination);

@@ -17,8 +17,6 @@ const TEXT_FILE = /^(.+)\.(?:(csv|tsv)|jsonl|ndjson)(\.gz)?$/i;
 const FORMATS = 'CSV (.csv, .tsv), JSON Lines (.jsonl, .ndjson) or SQLite';
 
 /** Registers the closing of a file. */
-type OnEnd = (cleanUp: () => void) => void;
-
 export interface FoundInputs {
   readonly inputs: readonly Input[];
   /** The path is one text file, which `--table` can assign to any table. */
@@ -31,17 +29,17 @@ export interface FoundInputs {
 export async function findInputs(
   path: string,
   notation: RecordOptions,
-  onEnd: OnEnd,
+  resources: DisposableStack,
 ): Promise<FoundInputs> {
   if (!reading(path, () => statSync(path)).isDirectory()) {
-    const inputs = await inputsOfFile(path, notation, onEnd);
+    const inputs = await inputsOfFile(path, notation, resources);
     if (inputs === null) throw new HearsayError('INVALID', `${path} must be a file of ${FORMATS}`);
     return { inputs, isTextFile: inputs[0]?.unit === 'line', unread: [] };
   }
   const [inputs, unread]: [Input[], string[]] = [[], []];
   for (const name of reading(path, () => readdirSync(path)).sort()) {
     if (name.startsWith('.') || name === MARK_FILE) continue;
-    const found = await inputsOfFile(join(path, name), notation, onEnd);
+    const found = await inputsOfFile(join(path, name), notation, resources);
     if (found === null) unread.push(name);
     else inputs.push(...found);
   }
@@ -53,13 +51,13 @@ export async function findInputs(
 async function inputsOfFile(
   path: string,
   notation: RecordOptions,
-  onEnd: OnEnd,
+  resources: DisposableStack,
 ): Promise<Input[] | null> {
   const found = reading(path, () => statSync(path));
   if (!found.isFile()) return null;
   const [start = []] = reading(path, () => [...piecesOf(path, 0, SQLITE_MAGIC.length)]);
   if (String.fromCharCode(...start) === SQLITE_MAGIC)
-    return sqliteInputs(path, notation.encoding, onEnd);
+    return sqliteInputs(path, notation.encoding, resources);
   const [, name, csv, gzip] = TEXT_FILE.exec(basename(path)) ?? [];
   if (name === undefined) return null;
   const { size } = found;

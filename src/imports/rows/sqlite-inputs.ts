@@ -26,13 +26,13 @@ const TABLES = `SELECT name, sql FROM sqlite_schema
 export async function sqliteInputs(
   path: string,
   encoding: string | undefined,
-  onEnd: (cleanUp: () => void) => void,
+  resources: DisposableStack,
 ): Promise<Input[]> {
   // The file has no lock here, and a commit in WAL mode need not change its header.
   const expectUnchanged = watchingFile(path);
   try {
     const database = await openFile(path);
-    onEnd(() => database.close());
+    resources.defer(() => database.close());
     const mark = EXPORT_MARK.safeParse(orElse(() => readNote(database, MARK_NOTE), null)).data;
     return database.all<{ name: string; sql: string }>(TABLES).map(({ name, sql }) => {
       const label = `${path}, table ${name}`;

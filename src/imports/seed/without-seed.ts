@@ -12,16 +12,12 @@ import { findInputs } from '../rows/inputs.js';
 
 /** Returns the digest of each file that the import would read. Throws HearsayError INVALID if there is none. */
 export async function readingsAt(path: string): Promise<Reading[]> {
-  const cleanUps: (() => void)[] = [];
-  try {
-    const { inputs } = await findInputs(path, {}, (cleanUp) => cleanUps.push(cleanUp));
-    return Array.from(new Set(inputs.map((input) => input.path)), (file) => {
-      const { size } = statSync(file);
-      return { name: basename(file), bytes: size, digest: sha256Of(piecesOf(file, 0, size)) };
-    });
-  } finally {
-    for (const cleanUp of cleanUps) cleanUp();
-  }
+  using resources = new DisposableStack();
+  const { inputs } = await findInputs(path, {}, resources);
+  return Array.from(new Set(inputs.map((input) => input.path)), (file) => {
+    const { size } = statSync(file);
+    return { name: basename(file), bytes: size, digest: sha256Of(piecesOf(file, 0, size)) };
+  });
 }
 
 /** `folder` takes temporary files. Throws HearsayError INVALID if a row has a fault. */

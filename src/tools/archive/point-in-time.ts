@@ -15,6 +15,7 @@ const DAY_MS = 86_400_000;
 
 export const isoTime = (ms: number): string => new Date(ms).toISOString();
 
+/** `Temporal` would take a zone such as `TZ=UTC+3` for UTC. */
 const localOffsetMs = (ms: number): number => -new Date(ms).getTimezoneOffset() * MINUTE_MS;
 
 function offsetText(offsetMs: number): string {

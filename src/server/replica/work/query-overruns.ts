@@ -26,9 +26,7 @@ export class QueryOverruns {
 
   probationOf({ fullMs }: Allowed): Probation {
     const magnitude = Math.clz32(fullMs);
-    let probation = this.#probations.get(magnitude);
-    if (probation === undefined) this.#probations.set(magnitude, (probation = new Probation()));
-    return probation;
+    return this.#probations.getOrInsertComputed(magnitude, () => new Probation());
   }
 
   errorOf(call: QueryCall, what: string, allowed: Allowed): HearsayError {
