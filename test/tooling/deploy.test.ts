@@ -126,6 +126,13 @@ describe('deploy/Dockerfile', () => {
     expect(dockerfile.validate(read('deploy/Dockerfile'))).to.deep.equal([]);
     expect(dockerfile.validate('FROM node\nRUNN x')).to.have.length(1);
   });
+
+  it('installs the version of pg that the tests use', () => {
+    const { devDependencies } = JSON.parse(read('package.json')) as {
+      devDependencies: { pg: string };
+    };
+    expect(read('deploy/Dockerfile')).to.include(` pg@${devDependencies.pg} `);
+  });
 });
 
 describe('deploy/alerts.yml', () => {

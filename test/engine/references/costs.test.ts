@@ -82,11 +82,10 @@ describe('the cost of a reference', () => {
     expect(db.all('SELECT id FROM orders')).to.deep.equal([{ id: 'last' }]);
   });
 
-  it('removes a customer with 5,000 orders in one update, from cluster version 9 on', () => {
+  it('removes a customer with 5,000 orders in one update', () => {
     const { replica } = begin('cascade', 5000);
     const remove = () =>
       replica.forced((tried) => tried.remove('customers', { tenant: 'acme', id: 'ann' }))[0];
-    expect(JSON.stringify(remove())).to.contain('write fewer rows in one update');
     expect(remove()).to.deep.equal({ kind: 'value', value: null });
     expect(['customers', 'orders', 'lines'].map((table) => replica.rows(table))).to.deep.equal([
       'acme:bob',

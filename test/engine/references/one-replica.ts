@@ -5,7 +5,6 @@ import type { SessionId } from '../../../src/base/ids.js';
 import { Engine } from '../../../src/engine/engine.js';
 import type { TableDefinitions } from '../../../src/engine/contract/table-definition.js';
 import { decodeDecision } from '../../../src/engine/recorded/decision.js';
-import type { DecisionTerms } from '../../../src/engine/recorded/recording.js';
 import { recordCall } from '../../../src/engine/execution/record-call.js';
 import { defineService, type Service } from '../../../src/engine/service/define.js';
 import type { Recording } from '../../../src/engine/service/recording.js';
@@ -36,7 +35,6 @@ export const serviceOf = (tables: TableDefinitions, version = 1): Service =>
 
 export class OneReplica {
   readonly db: StateDatabase;
-  terms: DecisionTerms = {};
   #engine: Engine;
   #n = 0;
 
@@ -111,9 +109,7 @@ export class OneReplica {
     while (results.length < bodies.length) {
       const rest = bodies.slice(results.length);
       const latest = { physicalMs: 0, logical: 0 };
-      for (const [at, tried] of this.#engine
-        .tryForced(rest, latest, () => false, [], this.terms)
-        .entries()) {
+      for (const [at, tried] of this.#engine.tryForced(rest, latest, () => false, []).entries()) {
         if (!('decision' in tried)) throw new Error(tried.kind);
         const { trial: _, ...body } = rest[at] as UpdateBody;
         this.#engine.applyForced({ ...body, decision: tried.decision });

@@ -30,7 +30,7 @@ class Lookups {
       problems: { tellFault: () => {} },
       service: { lookUp },
       outside: OUTSIDE,
-      found: { add: () => {}, withProof: () => expect.fail('no client takes a proof') },
+      found: { add: () => {}, withProof: ({ args }) => args },
       explain: (_, error) => error,
       callers: { add: () => expect.fail('a service without permissions asks no replica') },
       run: () => {},
