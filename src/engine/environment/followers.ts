@@ -7,18 +7,33 @@ import { GLOBALS } from './globals.js';
 import { globalAt, type Method, replaceClass, replaceGlobal } from './replace-global.js';
 import { keptRandom, keptTimeMs } from './update-time.js';
 
-const temporal = globalAt('Temporal') as typeof Temporal | undefined;
+interface Zoned {
+  readonly timeZoneId: string;
+  toInstant(): unknown;
+  toPlainDate(): unknown;
+  toPlainDateTime(): unknown;
+  toPlainTime(): unknown;
+}
+
+interface Temporal {
+  readonly Now: { zonedDateTimeISO(zone?: unknown): Zoned };
+  readonly Instant: {
+    fromEpochMilliseconds(ms: number): { toZonedDateTimeISO(zone: unknown): Zoned };
+  };
+}
+
+const temporal = globalAt('Temporal') as Temporal | undefined;
 const realZonedNow = temporal?.Now.zonedDateTimeISO.bind(temporal.Now);
 
 const temporalNow =
-  (convert: (now: Temporal.ZonedDateTime) => unknown) =>
+  (convert: (now: Zoned) => unknown) =>
   (real: Method): Method =>
   (zone) => {
     const timeMs = keptTimeMs();
-    if (timeMs === undefined || temporal === undefined || realZonedNow === undefined)
-      return real(zone);
-    const { timeZoneId } = realZonedNow(zone as Temporal.TimeZoneLike | undefined);
-    return convert(temporal.Instant.fromEpochMilliseconds(timeMs).toZonedDateTimeISO(timeZoneId));
+    if (timeMs === undefined || temporal === undefined) return real(zone);
+    const now = realZonedNow?.(zone);
+    const instant = temporal.Instant.fromEpochMilliseconds(timeMs);
+    return convert(instant.toZonedDateTimeISO(now?.timeZoneId));
   };
 
 /** A formatter that gets no date reads the real clock. */

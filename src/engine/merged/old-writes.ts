@@ -29,9 +29,9 @@ export class OldWrites {
   /** Whether the write's row has no entries, and no later removal of a prefix covers it. */
   isUntouched({ table, key }: StoreWrite): boolean {
     const db = this.#db;
-    const hadEntries = this.#hadEntries.getOrInsertComputed(table, () =>
-      hasRecentWrites(db, table.writesName),
-    );
+    let hadEntries = this.#hadEntries.get(table);
+    if (hadEntries === undefined)
+      this.#hadEntries.set(table, (hadEntries = hasRecentWrites(db, table.writesName)));
     return (
       !hadEntries ||
       (new RecentWrites(db, table.writesName, key).isEmpty &&

@@ -49,7 +49,10 @@ export class DeclaredHomes {
   }
 
   inForce(db: Database): Homes {
-    return this.#noted.getOrInsertComputed(db, () => (readNote(db, NOTE) ?? NO_HOMES) as Homes);
+    let noted = this.#noted.get(db);
+    if (noted === undefined)
+      this.#noted.set(db, (noted = (readNote(db, NOTE) ?? NO_HOMES) as Homes));
+    return noted;
   }
 
   /** Puts further homes in force. None ever ends. */

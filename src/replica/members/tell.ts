@@ -7,11 +7,13 @@ import { isReservedOrigin, type MemberId, memberOf } from '../../base/ids.js';
 import { LIMITS } from '../../base/limits.js';
 import type { Membership } from '../../log/membership.js';
 import type { Retired } from '../../wire/messages/membership.js';
-import { OLDEST_PROTOCOL } from '../../wire/versions.js';
 import type { LinkId } from '../interface/events.js';
 import { send } from '../gossip/turn.js';
 import { isDispensable } from './ending.js';
 import type { MembersState, MembersTurn } from './state.js';
+
+/** Every admitted front end speaks this protocol. Unless it is reported, release 0.9.0 proves no lookup (rule A50). */
+const FRONTEND_PROTOCOL = 13;
 
 export function tellConfiguration({ state, effects }: MembersTurn, link: LinkId): void {
   const { membership } = state;
@@ -26,7 +28,7 @@ export function tellConfiguration({ state, effects }: MembersTurn, link: LinkId)
       configuration,
       cut: isActivated ? membership.normalise(cut).timestamp : null,
       frontends: frontendsOf(state),
-      frontendProtocol: OLDEST_PROTOCOL,
+      frontendProtocol: FRONTEND_PROTOCOL,
       ...(standsIn !== null && { standsIn: standsIn.isNeeded ? 'needed' : 'idle' }),
     },
   });

@@ -51,7 +51,7 @@ export const MEMBERSHIP_MESSAGES = {
     frontends,
     /** The sender is retired, and serves until its next identity can. `needed`: it has served during the cut (rule D12). */
     standsIn: optional(oneOf(['idle', 'needed'])),
-    /** Always `OLDEST_PROTOCOL`. Without it, a front end of release 0.9.0 would prove no lookup (rule A50). */
+    /** A protocol that all those front ends speak. Only release 0.9.0 reads it. */
     frontendProtocol: optional(whole()),
   }),
 

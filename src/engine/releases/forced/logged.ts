@@ -128,7 +128,8 @@ export class LoggedMigrations {
 
   /** Returns why the rows of a forced table are not in this build's form, or undefined. */
   whyMisread(db: Database, table: string): string | undefined {
-    const reasons = this.#misread.getOrInsertComputed(db, () => this.#misreadIn(db));
+    let reasons = this.#misread.get(db);
+    if (reasons === undefined) this.#misread.set(db, (reasons = this.#misreadIn(db)));
     return reasons.size === 0 ? undefined : reasons.get(table.toLowerCase());
   }
 
