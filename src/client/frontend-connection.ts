@@ -279,7 +279,8 @@ export class FrontendConnection {
     this.#link = this.#links.add(connection, (error) =>
       this.#onEnd(this.#rejection ?? error ?? 'the front end closed the connection'),
     );
-    const hello = helloWith(this.#login.present());
+    const wallMs = Math.max(0, Math.floor(this.#components.scheduler.wallMs()));
+    const hello = { ...helloWith(this.#login.present()), wallMs };
     this.#helloAtMs = this.#components.scheduler.monotonicMs();
     this.#links.send(this.#link, hello);
     this.#links.flush();

@@ -62,6 +62,8 @@ export type FrontendEvent = {
     }
   /** A client has connected that can restamp a returned update (rule A8). */
   | { readonly kind: 'client-up'; readonly client: LinkId }
+  /** The branch of this process has taken this time from a client (rule K10). */
+  | { readonly kind: 'branch-time'; readonly wallMs: number }
   | ClientUpdateEvent
   | {
       readonly kind: 'client-query';

@@ -110,6 +110,9 @@ export function step(state: FrontendState, event: FrontendEvent): FrontendEffect
         alternative: new TimestampBuilder(),
       });
       break;
+    case 'branch-time':
+      hearClock(turn, state.branchClock, event.wallMs);
+      break;
     case 'client-update':
       if (!admit(turn, event.client, event.request, UPDATES[event.ordering])) break;
       if (wantsMembers(event.request)) reachMembers(turn);

@@ -9,6 +9,9 @@ export interface HomeDecision {
   readonly result: ForcedResult;
 }
 
+/** Stands for the home in a decision that the office has made, and that a refill has brought back (rule L6). No home has this name. */
+export const AT_OFFICE = '';
+
 /** Begins the last value of the writes' second line. No write refers to that value, and no other value is an object. */
 const MARK = '{"!home":';
 const END = '"}]';

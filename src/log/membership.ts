@@ -291,9 +291,13 @@ export class Membership {
     return this.#isLeaving(id) ? null : (this.#retired.get(id) ?? null);
   }
 
+  get retiredIds(): MemberId[] {
+    return [...this.#retired.keys()];
+  }
+
   /** Returns the retired identities with this name, oldest first. */
   retiredAs(name: Name): MemberId[] {
-    return [...this.#retired.keys()].filter((id) => nameOf(id) === name);
+    return this.retiredIds.filter((id) => nameOf(id) === name);
   }
 
   /** Returns the final count of a closed origin, or null if the origin is open. */

@@ -29,6 +29,8 @@ const RESTORED = 'restored';
 /** The absence that stands for the branches which joined after the backup. The horizon has stood still while it lasts. */
 export const OTHER_BRANCHES = memberIdOf('other-branches' as Name, RESTORED);
 
+const isOfBackup = (id: MemberId): boolean => id.endsWith(`.${RESTORED}`);
+
 /** Counts the forced updates of an earlier cluster, because `!0` starts again in the new cluster. */
 export const forcedOriginOf = (clusterId: string): Origin =>
   originOf(OTHER_BRANCHES, markOfCluster(clusterId));
@@ -38,6 +40,23 @@ export const isRefilling = (membership: Membership): boolean => membership.isAbs
 /** Whether the horizon is still the backup's, and has waited for this branch of the earlier cluster. */
 export const hasWaitedFor = (membership: Membership, branch: Name): boolean =>
   isRefilling(membership) && membership.isRetired(memberIdOf(branch, RESTORED));
+
+/**
+ * Returns the absences whose branches may still bring back decisions of the office's own homes. If the backup lists no
+ * branch, any branch may.
+ */
+export function awaitedForHomes(membership: Membership): MemberId[] {
+  const absent = (membership.absent ?? []).map(({ id }) => id).filter(isOfBackup);
+  if (absent.length === 0) return absent;
+  const named = absent.filter((id) => id !== OTHER_BRANCHES);
+  return membership.retiredIds.some((id) => id !== OTHER_BRANCHES && isOfBackup(id))
+    ? named
+    : absent;
+}
+
+/** Whether the office's homes wait for this branch of the earlier cluster. */
+export const suppliesHomes = (membership: Membership, branch: Name): boolean =>
+  awaitedForHomes(membership).some((id) => id === OTHER_BRANCHES || nameOf(id) === branch);
 
 /** The absences of real replicas. */
 export const absentReplicas = ({ absent = [] }: Membership): Absence[] =>
@@ -76,7 +95,7 @@ export function membershipAfter(backup: BackedUp): KeptMembership {
 
 /** The retired identities whose updates the backup has. It may have forgotten them, so a stale disk must not repeat them. */
 function completeIdentities({ membership, valueTimestamp, awaited }: BackedUp): MemberId[] {
-  const ids = membership.retired.map(([id]) => id).filter((id) => !id.endsWith(`.${RESTORED}`));
+  const ids = membership.retired.map(([id]) => id).filter((id) => !isOfBackup(id));
   const open = new Set<MemberId | null>(
     membership.isActivated ? [] : membership.configuration.leaving,
   );

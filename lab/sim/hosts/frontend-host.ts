@@ -74,8 +74,11 @@ export function newFrontend(
   host: Host,
   scheduler: Scheduler,
   wrap?: WrapTransport,
-  ownReplica?: FrontendInit['ownReplica'],
-  branch = false,
+  {
+    ownReplica,
+    branch = false,
+    clientClocks,
+  }: Pick<FrontendInit, 'ownReplica' | 'branch' | 'clientClocks'> = {},
 ): FrontendDriver {
   const { name: machine, service } = host;
   const { random, outside, members, discoveryOf, trace, minZones } = surroundings;
@@ -96,6 +99,7 @@ export function newFrontend(
     },
     {
       ...{ name, members, trace, minZones, branch, pid: 1, administrator: 'admin' },
+      clientClocks,
       listen: frontendAddressOf(machine),
       ...(ownReplica === undefined ? {} : { ownReplica }),
       ...surroundings.zoneFlagOf(machine),

@@ -14,6 +14,7 @@ import {
   type Stoppable,
   type WrapTransport,
 } from '../../../src/server/process/both-servers.js';
+import { ClientClocks } from '../../../src/server/shared/client-clocks.js';
 import type { FrontendDriver } from '../../../src/server/frontend/driver.js';
 import type { ReplicaDriver } from '../../../src/server/replica/driver.js';
 import {
@@ -231,27 +232,29 @@ export class ReplicaHost extends Host {
     const { surroundings, replica: name, address: listen } = this;
     const { scheduler } = process;
     surroundings.features.add('serve');
+    const clientClocks = new ClientClocks();
     return startBoth<Stoppable>({
       ...{ name, listen, members: surroundings.members },
       soon: (run) => scheduler.soon(run),
       startFrontend: async (wrap, ownReplica) => {
-        const frontend = newFrontend(
-          surroundings,
-          this,
-          scheduler,
-          wrap,
+        const frontend = newFrontend(surroundings, this, scheduler, wrap, {
           ownReplica,
-          this.isBranch,
-        );
+          branch: this.isBranch,
+          clientClocks,
+        });
         await frontend.start();
         process.frontend = frontend;
         return { close: () => frontend.close(), kill: async () => void frontend.close() };
       },
-      startReplica: (wrap) => this.#startReplica(process, wrap),
+      startReplica: (wrap) => this.#startReplica(process, wrap, clientClocks),
     });
   }
 
-  async #startReplica(process: Process, wrap?: WrapTransport): Promise<Stoppable> {
+  async #startReplica(
+    process: Process,
+    wrap?: WrapTransport,
+    clientClocks?: ClientClocks,
+  ): Promise<Stoppable> {
     assert(process.isAlive, 'a dead process starts no replica');
     const { trace, transportOf, keepConnected, sinkOf } = this.surroundings;
     const { name, replica, service, versions } = this;
@@ -282,6 +285,7 @@ export class ReplicaHost extends Host {
         listen: this.address,
         advertise: null,
         branch: this.isBranch,
+        clientClocks,
         drop: this.allowedDrops,
         ...this.surroundings.zoneFlagOf(name),
         pid: 1,

@@ -14,7 +14,7 @@ export {
   noteProgress,
   runImport,
 } from './import-update.js';
-export { unstorableIn, WRITE_LAYOUT, type WriteLayout } from './layout.js';
+export { unstorableIn, unstorableRowsOf, WRITE_LAYOUT, type WriteLayout } from './layout.js';
 export { PLAIN_TABLES_NOTE, plainTablesIn } from './plain-tables.js';
 export type { Recorded } from './recording.js';
 export { isPredicted } from './row-marks.js';

@@ -258,6 +258,8 @@ export class TimeState {
   agreedOffsetMs: number | null = null;
   /** Whether this replica's clock agreed with that median at the last heartbeat of a member. */
   isClockConfirmed = false;
+  /** The clock of a branch's client, which counts while the branch's own clock is behind its data (rule K10). */
+  clientOffsetMs: number | null = null;
   /** Attested by the data at the start, or by a period of probation; null before the first reading. */
   provenOffsetMs: number | null = null;
   /** The current period, and the earliest trusted time in it. */

@@ -27,6 +27,7 @@ import type { RecentFaults } from '../../platform/runtime/recent-faults.js';
 import type { Outside } from '../../engine/contract/contract.js';
 import type { Service } from '../../engine/service/define.js';
 import type { MemberAddress } from '../../wire/messages.js';
+import type { ClientClocks } from '../shared/client-clocks.js';
 import type { Address, FrontendFlags } from '../flags.js';
 import type { OperationMeter } from './metrics.js';
 import { EventLog } from '../shared/event-log.js';
@@ -83,6 +84,8 @@ export interface FrontendInit extends Partial<FrontendFlags> {
   readonly members: readonly MemberAddress[];
   /** The replica that shares this process. */
   readonly ownReplica?: Address;
+  /** Shared with that replica. */
+  readonly clientClocks?: ClientClocks | undefined;
   /** That replica is a branch (rule K4). @default false */
   readonly branch?: boolean;
   readonly listen: string;

@@ -2,6 +2,7 @@
 
 import { frontendName } from '../../base/ids.js';
 import { folderOfReplica } from '../files/pieces.js';
+import { ClientClocks } from '../shared/client-clocks.js';
 import type { FrontendOptions, ReplicaOptions, Running } from '../shared/options.js';
 import { startBoth } from './both-servers.js';
 import { runFrontend } from './frontend.js';
@@ -11,6 +12,7 @@ type ServeOptions = ReplicaOptions &
   FrontendOptions & { readonly clientListen: string; readonly clientAdvertise: string | null };
 
 export async function runBoth(options: ServeOptions, init: RunInit): Promise<Running> {
+  const clientClocks = new ClientClocks();
   const { replica, frontend, close, kill } = await startBoth({
     ...options,
     soon: (run) => setImmediate(run),
@@ -23,9 +25,10 @@ export async function runBoth(options: ServeOptions, init: RunInit): Promise<Run
         join: [...new Set([ownReplica.address, ...options.join])],
         ownReplica,
         ...(options.data !== null && { ownFiles: folderOfReplica(options.data, options.name) }),
+        clientClocks,
         wrapTransport,
       }),
-    startReplica: (wrapTransport) => runReplica({ ...options, wrapTransport }, init),
+    startReplica: (wrapTransport) => runReplica({ ...options, clientClocks, wrapTransport }, init),
   });
   return {
     address: frontend.address,

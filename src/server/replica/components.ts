@@ -36,6 +36,7 @@ import type { RecentFaults } from '../../platform/runtime/recent-faults.js';
 import type { Service } from '../../engine/service/define.js';
 import type { Boot } from '../../wire/messages/membership.js';
 import type { Hello, MemberAddress } from '../../wire/messages.js';
+import type { ClientClocks } from '../shared/client-clocks.js';
 import type { ReplicaFlags } from '../flags.js';
 import type { StateLoading } from './disk/recovery.js';
 import type { ReplicaMeter } from './meter.js';
@@ -134,6 +135,8 @@ export interface ReplicaSettings extends Partial<ReplicaFlags> {
   readonly pid: number;
   /** The settings of the core. */
   readonly tuning: ReplicaTuning;
+  /** Shared with the front end of this process. */
+  readonly clientClocks?: ClientClocks | undefined;
   /** Updates executed between two snapshots. @default 50,000 */
   readonly snapshotEvery?: number;
   /** The size of a state from which its donor keeps the log for a joiner (rule A13). @default 1 MiB */

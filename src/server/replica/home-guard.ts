@@ -3,12 +3,13 @@
 import { HearsayError } from '../../base/errors.js';
 import { isName, nameOf } from '../../base/ids.js';
 import { IMPORT } from '../../base/import-update.js';
-import { isSlipOf, show } from '../../base/text/phrases.js';
+import { isSlipOf, listed, show } from '../../base/text/phrases.js';
 import type { Tried } from '../../engine/execution/index.js';
 import type { DeclaredHomes } from '../../engine/recorded/index.js';
 import { branchesIn } from '../../log/membership.js';
 import { keyOf, type UpdateBody } from '../../log/record.js';
-import { isRefilling } from '../../log/refill.js';
+import { awaitedForHomes, isRefilling } from '../../log/refill.js';
+import { formOfRequest } from '../../log/update-form.js';
 import type { Objection } from '../../replica/interface/events.js';
 import {
   isHomeOfBranch,
@@ -16,6 +17,7 @@ import {
   notYet,
   objectionToHome,
 } from '../../replica/questions.js';
+import type { QueryCall } from '../../wire/messages.js';
 import { ADD_HOMES, isEmpty, isWithin } from '../../wire/homes.js';
 import type { ReplicaComponents, ReplicaContext } from './components.js';
 import type { DriverPart } from './parts.js';
@@ -79,8 +81,53 @@ export class HomeGuard implements DriverPart {
   objectionTo(body: UpdateBody, tried: Tried): Objection | undefined {
     const { state, service } = this.#context;
     const inForce = service.homesInForce;
-    if (isEmpty(inForce)) return undefined;
-    if (state.self.branch !== undefined) return this.#objectionAtBranch(tried);
+    if (state.self.branch !== undefined)
+      return isEmpty(inForce) ? undefined : this.#objectionAtBranch(tried);
+    return (
+      (isEmpty(inForce) ? undefined : this.#objectionAtPrimary(body, tried)) ??
+      this.#objectionInRefill(body, tried)
+    );
+  }
+
+  /** Whether another site decides this update, or this site has yet to get its home's rows. A check would then judge old rows (rule Q3). */
+  leavesCheckToTrial(call: QueryCall): boolean {
+    const { state, service } = this.#context;
+    if (call.precondition === null || call.caller?.isBeforeLookup === true) return false;
+    const form = formOfRequest(call);
+    if (form.kind !== 'trial' && form.kind !== 'unparsed') return false;
+    const home = this.#homes.homeOf(
+      call.operation,
+      (form.kind === 'trial' && form.args) || call.args,
+    );
+    if (home === undefined || !service.homesInForce.updates.includes(call.operation)) return false;
+    if (state.self.branch !== undefined) return objectionToHome(state, home) !== undefined;
+    return (
+      awaitedForHomes(state.membership).length > 0 || this.#objectionAtOffice(home) !== undefined
+    );
+  }
+
+  /** The branches bring back what the office has decided after its backup (rule L6). */
+  #objectionInRefill(body: UpdateBody, { home, homeRows }: Tried): Objection | undefined {
+    const { membership } = this.#context.state;
+    if ((home ?? homeRows) === undefined || !isRefilling(membership)) return undefined;
+    const awaited = awaitedForHomes(membership).map(nameOf);
+    if (awaited.length > 0)
+      return notYet(
+        `the office was restored, and ${listed(awaited)} may have later updates of ${home === undefined ? 'these homes' : `the home ${show(home)}`}, so its numbers could repeat; wait for the refill, or give up each absent name with "hearsay retire NAME --force"`,
+      );
+    // A new primary may lack those records.
+    return home === undefined || body.trial?.isAfterRead === true
+      ? undefined
+      : {
+          code: 'UNAVAILABLE',
+          message: 'the primary may lack refilled updates',
+          cause: 'missing-row',
+        };
+  }
+
+  #objectionAtPrimary(body: UpdateBody, tried: Tried): Objection | undefined {
+    const { state, service } = this.#context;
+    const inForce = service.homesInForce;
     const lost = this.#homes.lostOf(inForce);
     if (lost !== null) return notYet(`at ${state.self.name}, ${lostHome(lost)}`);
     const { home, homeRows = [] } = tried;

@@ -60,8 +60,8 @@ describe('a branch', function () {
   }
 
   /** Returns by how many hours the sale is dated too early. */
-  async function sell(): Promise<number> {
-    const till = await scene.clientAt('br-1');
+  async function sell(tillAheadMs = 0): Promise<number> {
+    const till = await scene.clientAt('br-1', {}, tillAheadMs);
     await world.until(till.update('sell', { id: times.length }));
     times = (await world.until(till.query('times'))).value as number[];
     await world.until(till.close());
@@ -101,16 +101,16 @@ describe('a branch', function () {
     expect(await status()).not.to.include('distrusts');
   });
 
-  it('continues from its data while its clock is years behind and its link is down', async () => {
+  it("continues from its data while its link is down, and its own and its till's clock are years behind", async () => {
     const doubt = /br-1 dates updates \d+ days after its clock/;
     await start();
     await night(-8 * YEAR_MS);
     expect(await sell()).to.equal(0);
     await scene.cutOff('br-1');
     await night(0);
-    expect(await sell()).to.equal(NIGHT_HOURS);
+    expect(await sell(-YEAR_MS)).to.equal(NIGHT_HOURS);
     await world.run(60_000);
-    await sell();
+    await sell(-YEAR_MS);
     expect((times.at(-1) ?? 0) - (times.at(-2) ?? 0)).to.be.within(60_000, 70_000);
     expect(await status()).to.match(doubt);
     scene.reconnect('br-1');
@@ -119,6 +119,49 @@ describe('a branch', function () {
     expect(await status()).not.to.match(doubt);
     const office = await scene.clientAt('rm-1');
     expect((await world.until(office.query('times'))).value).to.deep.equal(times);
+  });
+
+  async function morningWithoutLink(errorMs: number): Promise<void> {
+    await start();
+    await scene.cutOff('br-1');
+    await night(errorMs);
+  }
+
+  for (const [what, errorMs] of [
+    ['years', 8 * YEAR_MS],
+    ['a day', 24 * HOUR_MS],
+  ] as const) {
+    it(`takes the time from its first till without the link, if its clock is ${what} behind`, async () => {
+      await morningWithoutLink(-errorMs);
+      expect([await sell(), await sell(5 * HOUR_MS)]).to.deep.equal([0, 0]);
+      await world.run(1.1 * HOUR_MS);
+      expect(await sell(-YEAR_MS)).to.equal(0);
+      scene.reconnect('br-1');
+      await world.run(3 * HEARD_MS);
+      const office = await scene.clientAt('rm-1');
+      expect((await world.until(office.query('times'))).value).to.deep.equal(times);
+    });
+  }
+
+  it('takes the time from a till that has waited for its start', async () => {
+    await morningWithoutLink(-8 * YEAR_MS);
+    const till = await scene.clientAt('br-1');
+    await world.until(world.crash('br-1'));
+    await world.run(300_000);
+    const sale = till.update('sell', { id: 1 }, { timeoutMs: 60_000 });
+    await world.until(Promise.all([world.startReplica('br-1'), sale]));
+    const [, atMs = 0] = (await world.until(till.query('times'))).value as number[];
+    expect(world.scheduler.wallMs() - atMs).to.be.within(0, 60_000);
+  });
+
+  it('believes no till that is a year ahead', async () => {
+    await morningWithoutLink(-8 * YEAR_MS);
+    expect([await sell(YEAR_MS), await sell()]).to.deep.equal([NIGHT_HOURS, 0]);
+  });
+
+  it('prefers its own plausible clock to that of a till', async () => {
+    await morningWithoutLink(0);
+    expect(await sell(5 * HOUR_MS)).to.equal(0);
   });
 
   it("uses the members' time while it waits to rejoin", async () => {

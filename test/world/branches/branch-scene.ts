@@ -25,7 +25,7 @@ export class BranchScene {
     this.world = new World({ seed: 1, service: kv, trace: false, ...sites, ...init });
   }
 
-  async clientAt(site: string, options: ClientOptions = {}): Promise<Client> {
+  async clientAt(site: string, options: ClientOptions = {}, clockAheadMs = 0): Promise<Client> {
     const at = { site };
     const host = this.world.newClient([], { user: 'till', ...options }, undefined, (inner) => ({
       listen: (init) => inner.listen(init),
@@ -34,6 +34,7 @@ export class BranchScene {
           ? inner.dial(address)
           : Promise.reject(new Error('out of reach')),
     }));
+    host.stepClock(clockAheadMs);
     this.#travellers.set(host.client, { host, at });
     await this.world.until(host.client.ready());
     return host.client;

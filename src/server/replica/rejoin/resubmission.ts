@@ -77,7 +77,9 @@ export class Resubmission {
     this.#context = context;
     this.#from = from;
     const isRefill = from !== null && from.clusterId !== context.init.cluster.clusterId;
-    this.lostForced = isRefill ? new LostForced(context.state, from) : null;
+    this.lostForced = isRefill
+      ? new LostForced(context.state, from, context.service.engine.service.recording.homes)
+      : null;
   }
 
   get isRefill(): boolean {
@@ -110,9 +112,7 @@ export class Resubmission {
     const isPaced = init.hasStandIn === true && !isSwitching;
     for await (const records of parts) {
       if (!isSwitching) await this.#untilDependenciesOf(records);
-      const updates = records.flatMap((record) =>
-        updatesIn(record.body).map((body) => ({ ...record, body })),
-      );
+      const updates = records.flatMap((record) => this.#causalUpdatesIn(record));
       for (let at = 0; at < updates.length; at += UPDATES_A_TURN) {
         const turn = updates.slice(at, at + UPDATES_A_TURN);
         const lacking = turn.filter((each) => this.#isLacking(each));
@@ -191,12 +191,17 @@ export class Resubmission {
       : null;
   }
 
+  #causalUpdatesIn(record: LogRecord): (LogRecord & InheritedUpdate)[] {
+    return updatesIn(record.body).flatMap((body) => {
+      const update = isReservedOrigin(record.origin)
+        ? this.lostForced?.take(record.seq, body)
+        : { body };
+      return update == null ? [] : { ...record, ...update };
+    });
+  }
+
   #isLacking(update: InheritedUpdate): boolean {
     const { origin, seq, body } = update;
-    if (isReservedOrigin(origin)) {
-      this.lostForced?.check(seq, body);
-      return false;
-    }
     const { state } = this.#context;
     const isLacking = !isInCluster(state, update);
     // A client that was copied with the replica repeats the original's ids, so a known id proves nothing here.
@@ -211,6 +216,8 @@ export class Resubmission {
   #mayLog(update: InheritedUpdate): boolean {
     const { origin, body } = update;
     const [from, { isRefill }] = [this.#from, this];
+    const isAwaitedDecision = this.lostForced?.mayLog(update) ?? null;
+    if (isAwaitedDecision !== null) return isAwaitedDecision;
     const safeFromMs = from !== null && isDoubted(from.note, origin) ? this.#rememberedFromMs : 0;
     if (mayKeepStamp(this.#context.state, update, { isRefill, safeFromMs })) return true;
     // Each branch lists only its own updates of a refill, because its history has days of all sites' updates.
