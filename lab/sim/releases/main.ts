@@ -5,6 +5,7 @@ import { helpText } from '../../../src/platform/flags/help.js';
 import { flag, readValues, toggle, type Values } from '../../../src/platform/flags/options.js';
 import { splitWords } from '../../../src/platform/flags/split.js';
 import { seed, wholeNumber } from '../../../src/platform/flags/values.js';
+import { playChain } from './chain/play-chain.js';
 import { playConversions } from './conversions/play-conversions.js';
 import { playReleases } from './play-releases.js';
 
@@ -16,6 +17,7 @@ const FLAGS = {
     '--conversions',
     'convert a column twice instead, with a device and a restore',
   ),
+  chain: toggle('--chain', 'let shops sell through a conversion and a refill instead'),
   trace: toggle('--trace', "print each event as JSON, and the servers' logs"),
 };
 
@@ -31,14 +33,14 @@ async function run({
   seeds,
   forced,
   conversions,
+  chain,
   trace,
 }: Values<typeof FLAGS>): Promise<void> {
   const counts = new Map<string, number>();
   let failed = 0;
   for (let seed = first; seed < first + seeds; seed++) {
-    const report = await (conversions
-      ? playConversions({ seed, trace })
-      : playReleases({ seed, forced, trace }));
+    const play = chain ? playChain : conversions ? playConversions : playReleases;
+    const report = await play({ seed, forced, trace });
     const { plan, violations, refusals } = report;
     for (const outcome of report.outcomes) counts.set(outcome, (counts.get(outcome) ?? 0) + 1);
     if (trace)

@@ -14,7 +14,12 @@ const to = (table: string, columns: string[], onRemove = 'cascade') => ({
   references: [{ columns, table, onRemove }],
 });
 const define = (tables: object) => () =>
-  defineService({ name: 'chain', tables, queries: {}, updates: {} });
+  defineService({
+    name: 'chain',
+    tables: tables as Record<string, never>,
+    queries: {},
+    updates: {},
+  });
 
 describe('a cascade beside homes', () => {
   const REFUSED = {

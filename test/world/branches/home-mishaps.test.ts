@@ -164,14 +164,14 @@ describe('a home', function () {
           ...(updates['sell'] as Update),
           check: (db: Database, { shop }: { shop: string }) =>
             isLeft(db, shop) ? undefined : refuse('none is left'),
-        } as Update,
+        },
       },
     }));
     const ruled = tillWith(() => ({
-      authorize: (
-        db: Database,
-        { operation, args }: { operation: string; args: { shop: string } },
-      ) => (operation !== 'sell' || isLeft(db, args.shop) ? undefined : refuse('none is left')),
+      authorize: (db: Database, { operation, args }) =>
+        operation !== 'sell' || isLeft(db, String(args['shop']))
+          ? undefined
+          : refuse('none is left'),
     }));
 
     for (const [what, service, code] of [

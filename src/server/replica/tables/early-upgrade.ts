@@ -22,7 +22,9 @@ function isUpgradedOrGone(member: Name, hello: ReplicaHello, version: number): b
   if (hello.name === member) return hello.cluster.serviceVersion[1] >= version;
   const { members, known } = hello;
   if (!members.some(({ name }) => name === member)) return true;
-  return known?.replicas.some((each) => nameOf(each.id) === member && each.version >= version) === true;
+  return (
+    known?.replicas.some((each) => nameOf(each.id) === member && each.version >= version) === true
+  );
 }
 
 /** Rejects with FatalError. Call it before the journal has this build's signature. */
