@@ -14,6 +14,8 @@ export const LIMITS = {
   recordingMs: 2000,
   /** Depth of lists and maps in arguments. Beyond: TOO_LARGE. */
   nesting: 64,
+  /** Depth of parentheses and `CASE` in the `USING` of a conversion; SQLite may refuse less. Beyond: the service does not load. */
+  conversionNesting: 1000,
   /** One encoded message, such as a query's answer. Beyond: TOO_LARGE. */
   messageBytes: 1024 * 1024,
   /** A forced update's result as JSON. Beyond: the update fails. */

@@ -2,6 +2,7 @@
 
 import { assert } from '../../base/assert.js';
 import { digestOf } from '../../base/digest.js';
+import { LIMITS } from '../../base/limits.js';
 import type { SqlValue } from '../../platform/ports/database.js';
 import { UNPORTABLE_FUNCTIONS, UNSETTLED_FUNCTIONS } from '../sql/functions.js';
 import { numericUseIn } from '../sql/text-as-number.js';
@@ -26,7 +27,7 @@ export interface ConvertStatement {
 
 const NAME = '["`[]?(\\w+)["`\\]]?';
 const TYPE = '(TEXT|INTEGER|REAL|JSON)';
-const LITERAL = String.raw`(NULL|-?\d+(?:\.\d+)?(?:e[+-]?\d+)?|(?:'[^']*')+)`;
+const LITERAL = String.raw`(NULL|TRUE|FALSE|-?\d+(?:\.\d+)?(?:e[+-]?\d+)?|(?:'[^']*')+)`;
 const CONVERT = new RegExp(
   String.raw`^ALTER\s+TABLE\s+${NAME}\s+CONVERT\s+(?:COLUMN\s+)?${NAME}\s+FROM\s+${TYPE}(?:\s+DEFAULT\s+${LITERAL})?` +
     String.raw`\s+TO\s+${TYPE}(?:\s+USING\s+([^]+?))?(?:\s+ELSE\s+${LITERAL})?$`,
@@ -35,12 +36,15 @@ const CONVERT = new RegExp(
 const FORM =
   'ALTER TABLE table CONVERT column FROM type [DEFAULT value] TO type [USING expression] [ELSE value], with the types TEXT, INTEGER, REAL or JSON';
 
+export const FLATTEN = 'list the values in one CASE, or split it into several CONVERT statements';
+
 export const isConvert = (statement: string): boolean =>
   /^alter table \S+ convert /.test(meaningOf(statement));
 
-/** The inverse of `defaultAsSql`. */
+/** The inverse of `defaultAsSql`. SQLite stores a boolean as 1 or 0. */
 export function valueOfLiteral(sql: string | null = null): SqlValue {
   if (sql === null || /^null$/i.test(sql)) return null;
+  if (/^(?:true|false)$/i.test(sql)) return Number(/^t/i.test(sql));
   return sql.startsWith("'") ? sql.slice(1, -1).replaceAll("''", "'") : Number(sql);
 }
 
@@ -55,6 +59,10 @@ export function parseConvert(statement: string): ConvertStatement {
     CONVERT.exec(plain) ?? [];
   assert(table !== undefined, `write ${FORM}, not: ${statement}`);
   const [column, fromType] = [name.toLowerCase(), typeOfWord(from)];
+  assert(
+    depthOf(using) <= LIMITS.conversionNesting,
+    `USING of ${table}.${name} has more than ${LIMITS.conversionNesting} levels of parentheses and CASE: ${FLATTEN}`,
+  );
   const pieces = piecesOf(using);
   const mistake =
     mistakeIn(using, pieces, column) ??
@@ -68,6 +76,16 @@ export function parseConvert(statement: string): ConvertStatement {
     fallback: valueOfLiteral(fallback),
     digest: digestOf(meaningOf(statement)).slice(0, 6),
   };
+}
+
+function depthOf(using: string): number {
+  let depth = 0;
+  let deepest = 0;
+  for (const token of tokensOf(using)) {
+    if (/^(?:\(|case)$/i.test(token)) deepest = Math.max(deepest, ++depth);
+    else if (/^(?:\)|end)$/i.test(token)) depth--;
+  }
+  return deepest;
 }
 
 /** Only a `nullif` around the whole expression clears a value. Any other null may stand for a failure, as that of `date`. */

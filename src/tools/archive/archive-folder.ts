@@ -42,6 +42,14 @@ export interface ArchivePosition {
   readonly completeMs: number;
   /** How the members' machines have rounded so far (rule A35). */
   readonly arithmetics?: readonly string[];
+  /** The versions of the service that members have served with, ascending (rule N23). */
+  readonly versions?: readonly ServedVersion[];
+}
+
+export interface ServedVersion {
+  readonly version: number;
+  /** A member had served with the version before this time. */
+  readonly byMs: number;
 }
 
 export interface ArchiveIndex extends ArchivePosition {

@@ -18,6 +18,8 @@ import { isoTime } from './point-in-time.js';
 const ROUND_MS = 1000;
 /** Batches are committed together up to this size or for one round, because a commit takes three syncs. */
 const COMMIT_BYTES = 4 * 1024 * 1024;
+/** The time between two requests for the members' versions. A release writes nothing to the feed. */
+const STATUS_MS = 5000;
 /** A lasting failure is logged again after this long. */
 const REMIND_MS = 60_000;
 
@@ -63,6 +65,10 @@ export class Archiver {
   #client: Awaited<ReturnType<ArchiverInit['connect']>> | null = null;
   /** When the present failure was last logged; null if there is none. */
   #warnedAtMs: number | null = null;
+  /** The highest version of the service that a member has served with. */
+  #servedVersion = 0;
+  /** Infinite while a request is open. */
+  #statusDueAtMs = 0;
 
   constructor(init: ArchiverInit) {
     this.#init = init;
@@ -86,18 +92,31 @@ export class Archiver {
 
   async #connect(): ReturnType<ArchiverInit['connect']> {
     const client = await this.#init.connect();
+    await this.#noteMembers(client);
+    return client;
+  }
+
+  async #noteMembers(client: Pick<BackupClient, 'status'>): Promise<void> {
+    this.#statusDueAtMs = Number.POSITIVE_INFINITY;
     // The archive must continue even without a status.
     const { members } = await client.status().catch(() => ({ members: [] }));
-    for (const { arithmetic } of members) if (arithmetic) this.#arithmetics.add(arithmetic);
-    return client;
+    for (const { arithmetic, serviceVersion = 0, status } of members) {
+      if (arithmetic) this.#arithmetics.add(arithmetic);
+      if (status.value !== 'UNREACHABLE')
+        this.#servedVersion = Math.max(this.#servedVersion, serviceVersion);
+    }
+    this.#statusDueAtMs = this.#init.scheduler.monotonicMs() + STATUS_MS;
   }
 
   /** Reads to the feed's end instead of following, because only an end proves up to when the archive is complete. */
   async #catchUp(): Promise<void> {
     const { scheduler, signal, log } = this.#init;
     this.#client ??= await this.#connect();
+    // A status waits for members that are down, and the feed must not.
+    if (scheduler.monotonicMs() >= this.#statusDueAtMs) void this.#noteMembers(this.#client);
     const beganMs = Math.floor(scheduler.wallMs());
-    let { cursor, completeMs } = this.#position;
+    const served = this.#servedVersion;
+    let { cursor, completeMs, versions = [] } = this.#position;
     let batches: Uint8Array[] = [];
     let bytes = 0;
     let commitAtMs = scheduler.monotonicMs() + ROUND_MS;
@@ -110,15 +129,18 @@ export class Archiver {
         if (bytes < COMMIT_BYTES && scheduler.monotonicMs() < commitAtMs) continue;
         const full = batches;
         [batches, bytes] = [[], 0];
-        await this.#store(full, { cursor, completeMs });
+        await this.#store(full, { cursor, completeMs, versions });
         commitAtMs = scheduler.monotonicMs() + ROUND_MS;
       }
       signal.throwIfAborted();
       completeMs = Math.max(completeMs, beganMs);
+      // Only now does the archive have the backfills before that version.
+      if (served > (versions.at(-1)?.version ?? 0))
+        versions = [...versions, { version: served, byMs: completeMs }];
     } finally {
       // If the cluster has just been lost, these batches are its last updates.
       if (batches.length > 0 || completeMs > this.#position.completeMs)
-        await this.#store(batches, { cursor, completeMs });
+        await this.#store(batches, { cursor, completeMs, versions });
     }
     if (this.#warnedAtMs !== null) log('the archive is up to date again');
     this.#warnedAtMs = null;

@@ -154,7 +154,7 @@ async function replayArchive(
     for (const { update } of chosen) check.note(update.body);
     await replay.execute(chosen);
   }
-  check.expectNoLoss();
+  check.expectNoLoss(servedVersionOf(archive, untilMs));
   const corrections = old?.finish();
   if (leftOutFile !== undefined)
     await writing(leftOutFile, () => writeFileAtomically(leftOutFile, [leftOut]));
@@ -180,6 +180,10 @@ async function replayArchive(
       .join('\n'),
   };
 }
+
+/** Returns the latest version that the archived cluster is known to have run at that time, or 0. */
+const servedVersionOf = ({ index }: Archive, untilMs: number | null): number =>
+  index.versions?.findLast(({ byMs }) => untilMs === null || byMs <= untilMs)?.version ?? 0;
 
 /** A call of an update that the service records has first run under an earlier build, whatever build the backup names. */
 function buildWarnings({ backup }: Archive, service: Service, { called }: ReplayReport): string[] {

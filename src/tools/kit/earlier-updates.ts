@@ -3,7 +3,7 @@
 import type { Claims } from '../../base/claims.js';
 import { HearsayError } from '../../base/errors.js';
 import type { Random } from '../../base/random.js';
-import type { Database } from '../../platform/ports/database.js';
+import type { StateDatabase } from '../../platform/ports/database.js';
 import { describeOrphans } from '../../engine/merged/index.js';
 import { harmsOfConversions } from '../../engine/releases/index.js';
 import type { Service } from '../../engine/service/define.js';
@@ -64,7 +64,7 @@ export class WorkloadNotes {
     if (this.#hasSucceeded.get(operation) !== true) this.#hasSucceeded.set(operation, isDone);
   }
 
-  onFinalState(db: Database): void {
+  onFinalState(db: StateDatabase): void {
     this.#harm ??= [...harmsOfConversions(db, this.#service.version)][0];
     if (this.#allowsOrphans) return;
     for (const reference of this.#service.recording.references) {

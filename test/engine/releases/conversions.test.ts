@@ -3,6 +3,7 @@
 import { expect } from 'chai';
 import * as fc from 'fast-check';
 import { z } from 'zod';
+import { takeConverted } from '../../../src/engine/merged/lost-values.js';
 import { harmsOfConversions } from '../../../src/engine/releases/fit/converted-rows.js';
 import type { Service } from '../../../src/engine/service/define.js';
 import { openSqlDatabase } from '../../../src/engine/sqlite/sql-database.js';
@@ -17,6 +18,7 @@ const convert = (clauses: string): string => `ALTER TABLE t CONVERT v ${clauses}
 describe('a conversion', () => {
   let [stored, late] = [] as unknown as [StateDatabase, StateDatabase];
   before(async () => ([stored, late] = [await openSqlDatabase(), await openSqlDatabase()]));
+  afterEach(() => [stored, late].forEach((db) => takeConverted(db)));
   after(() => [stored, late].forEach((db) => db.close()));
 
   /** Returns the converted values, which must be equal whether the writes precede the release or follow it. */
@@ -209,6 +211,149 @@ describe('a conversion', () => {
     replica.start(tillOf(real.default(5), statement));
   });
 
+  /** Returns the harms of a release over stored rows, and the failed list of a replica that gets the same writes late. */
+  function judged(from: z.ZodType, to: z.ZodType, statement: string, values: unknown[]) {
+    const earlier = tillOf(from);
+    const later = tillOf(to, statement);
+    const replica = new Replica(stored, earlier);
+    const released = new Replica(late, earlier).start(later);
+    for (const [id, v] of values.entries())
+      for (const { engine } of [replica, released])
+        engine.apply(bodyOf(earlier, id + 1, ['put', 't', { id, v }]));
+    expect(replica.start(later).rows).to.deep.equal(released.rows);
+    const forms = earlier.declaredTables.declarations.tables;
+    return {
+      values: stored.all('SELECT v FROM t').map(({ v }) => v),
+      harms: [...harmsOfConversions(stored, 2, { forms })],
+      listed:
+        released.engine.failed.count === 0
+          ? []
+          : late.all('SELECT error FROM hearsay_failed_updates').map(({ error }) => error),
+    };
+  }
+
+  const AS_TEXT = 'FROM TEXT TO TEXT USING lower(v)';
+  for (const [what, schema, clauses, good, bad] of [
+    ['an enum', z.enum(['due']), `${AS_TEXT} ELSE 'due'`, 'DUE', 'held'],
+    ['a format', z.email().nullable(), AS_TEXT, 'A@example.com', 'ann'],
+    ['a date', z.iso.date().nullable(), AS_TEXT, '2026-02-28', '2026-02-30'],
+    ['a length', text.max(2), `${AS_TEXT} ELSE ''`, 'AB', 'abc'],
+    ['a refinement', text.refine((v) => v !== 'b'), `${AS_TEXT} ELSE ''`, 'a', 'b'],
+    ['a range', int.min(1).max(5), 'FROM TEXT TO INTEGER ELSE 1', '5', '6'],
+    ['a boolean', z.boolean(), 'FROM TEXT TO INTEGER ELSE false', '1', '2'],
+    ['the items of a list', z.array(int), "FROM TEXT TO JSON ELSE '[]'", '[1]', '["1"]'],
+    [
+      "a pipe's output",
+      text.transform(Number).pipe(int.max(5)),
+      'FROM TEXT TO INTEGER ELSE 0',
+      '5',
+      '6',
+    ],
+  ] as const)
+    it(`reports a stored value outside ${what}, and lists a late one`, () => {
+      const { harms, listed } = judged(text, schema, convert(clauses), [good, bad, bad]);
+      expect(harms.join('\n')).to.match(/^.*schema rejects, .* in the row \{"id":1\} and 1 more$/);
+      expect(listed).to.have.length(2);
+      expect(listed[0]).to.include(
+        `put t [1] ${JSON.stringify({ v: bad })} (correct the row: v has got`,
+      );
+    });
+
+  for (const [what, schema, clauses, value] of [
+    ['a default that its schema rejects', z.email().default(''), `${AS_TEXT} ELSE ''`, ''],
+    [
+      'a rule that reads the clock',
+      int.refine((ms) => ms > Date.now()),
+      'FROM TEXT TO INTEGER ELSE 0',
+      '5',
+    ],
+    [
+      'the output of a field',
+      z.object({ n: text.transform(Number).pipe(int) }),
+      `FROM TEXT TO JSON ELSE '{"n":0}'`,
+      '{"n":1}',
+    ],
+  ] as const)
+    it(`accepts ${what}`, () => {
+      expect(judged(text, schema, convert(clauses), [value])).to.deep.include({
+        harms: [],
+        listed: [],
+      });
+    });
+
+  it('reports an ELSE that the schema rejects, even without rows', () => {
+    expect(judged(text, z.email(), convert(`${AS_TEXT} ELSE ''`), []).harms).to.deep.equal([
+      'a migration would give t.v its ELSE "", which its schema rejects (Invalid email address)',
+    ]);
+  });
+
+  function printedFor(from: z.ZodType, to: z.ZodType): string {
+    try {
+      new Replica(stored, tillOf(from)).start(tillOf(to, ''));
+    } catch (error) {
+      return /"(ALTER TABLE .*)"/.exec(String(error))?.[1] ?? String(error);
+    }
+    throw new Error('the start needs no statement');
+  }
+
+  for (const [precision, datetime] of [
+    [null, '2026-02-03T10:00:00.000Z'],
+    [-1, '2026-02-03T10:00Z'],
+    [0, '2026-02-03T10:00:00Z'],
+    [6, '2026-02-03T10:00:00.000000Z'],
+  ] as const)
+    it(`prints a statement that reads only seconds as a datetime of precision ${precision}`, () => {
+      const to = z.iso.datetime({ precision });
+      const given = [1_770_112_800, 1_770_112_800_000, 20_260_203];
+      const { values, harms } = judged(int, to, printedFor(int, to), given);
+      expect(values[0]).to.equal(datetime);
+      expect(harms.map((harm) => /cannot convert (\d+)/.exec(harm)?.[1])).to.deep.equal(
+        given.slice(1).map(String),
+      );
+    });
+
+  it('prints a statement that gives a late value outside the enum the value after ELSE', () => {
+    const to = z.enum(['due', "won't"]);
+    const { values, listed } = judged(optional, to, printedFor(optional, to), ["won't", 'held']);
+    expect(values).to.deep.equal(["won't", 'due']);
+    expect(listed.join()).to.match(/put t \[1\] \{"v":"held"\}$/);
+  });
+
+  it('prints an ELSE that the column accepts, or asks for one', () => {
+    expect(printedFor(real, int.positive())).to.match(/ELSE 1$/);
+    expect(printedFor(optional, z.iso.date())).to.match(/ELSE '1970-01-01'$/);
+    expect(printedFor(optional, z.email())).to.match(/ELSE …$/);
+  });
+
+  it('reads true and false as 1 and 0', () => {
+    const clauses = "FROM INTEGER DEFAULT TRUE TO TEXT USING iif(v, 'on', 'off') ELSE 'off'";
+    const { values } = converted(z.boolean().default(true), text, clauses, [undefined, false]);
+    expect(values).to.deep.equal(['on', 'off']);
+    expect(
+      converted(text, z.boolean(), 'FROM TEXT TO INTEGER ELSE false', ['x']).values,
+    ).to.deep.equal([0]);
+  });
+
+  for (const [open, close] of [
+    ['trim(', ')'],
+    ["CASE v WHEN 'b' THEN 'c' ELSE ", ' END'],
+  ] as const)
+    it(`converts with many levels of ${open}…, and names its limit`, () => {
+      const nested = (depth: number) =>
+        `FROM TEXT TO TEXT USING ${open.repeat(depth)}v${close.repeat(depth)} ELSE ''`;
+      expect(converted(text, text, nested(200), ['a']).values).to.deep.equal(['a']);
+      expect(() => tillOf(text, convert(nested(20_000)))).to.throw(
+        'USING of t.v has more than 1000 levels',
+      );
+    });
+
+  it("names the cause if an expression exceeds SQLite's depth", () => {
+    const chain = convert(`FROM INTEGER TO INTEGER USING v${' + 1'.repeat(1001)} ELSE 0`);
+    expect(() => new Replica(stored, tillOf(int)).start(tillOf(int, chain))).to.throw(
+      'USING of t.v is nested too deeply',
+    );
+  });
+
   it('refuses a wrong expression without any row, and an edit of a statement that has run', () => {
     const using = (sql: string) =>
       tillOf(int, convert(`FROM INTEGER TO INTEGER USING ${sql} ELSE 0`));
@@ -229,7 +374,7 @@ describe('a conversion', () => {
       build(tableOf(z.enum(['a'])), convert("FROM TEXT TO TEXT USING lower(v) ELSE 'a'")),
     );
     expect([...harmsOfConversions(stored, 2)]).to.deep.equal([
-      'a migration gives t.v a value that its schema rejects, in the row {"id":2}',
+      'a migration gives t.v a value that its schema rejects, "b" (Invalid input: expected "a"), in the row {"id":2}',
       'a migration gives t.v equal values despite `unique`, in the rows {"id":0}, {"id":1}',
     ]);
   });

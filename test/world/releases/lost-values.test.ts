@@ -58,6 +58,16 @@ describe('a release that could lose values', function () {
       expect(await members.release('rm-1', using('lower(price)'))).to.equal('');
     });
 
+    it('lists no value outside its range that was corrected before a crash', async () => {
+      members = await Members.start(TEXT, 1);
+      for (const price of ['-1', '1']) await members.put('rm-1', 'rows', { id: 1, price });
+      const positive = build(2, rowsWith({ price: z.number().min(0) }), SQL);
+      expect(await members.release('rm-1', positive, 'crash')).to.equal('');
+      expect(members.rowsAt('rm-1', 'sqlite_schema').map(({ name }) => name)).not.to.include(
+        'hearsay_failed_updates',
+      );
+    });
+
     it('lists a late value, and strands no member', async () => {
       members = await Members.start(TEXT, 2);
       await members.release('rm-2', NUMBER);

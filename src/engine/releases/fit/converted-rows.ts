@@ -1,25 +1,44 @@
 /** Finds the rows that the conversions of a start have harmed (rule N22). */
 
 import { show } from '../../../base/text/phrases.js';
-import type { Database } from '../../../platform/ports/database.js';
+import type { SqlValue, StateDatabase } from '../../../platform/ports/database.js';
+import type { Column } from '../../merged/column.js';
+import { whyNotFit } from '../../merged/column-fit.js';
+import type { Conversion } from '../../merged/conversion.js';
 import { type LostValue, takeConverted } from '../../merged/lost-values.js';
-import { defaultAsSql, listOf } from '../../merged/stored-layout.js';
+import { listOf } from '../../merged/stored-layout.js';
 import type { MergedTable } from '../../merged/table.js';
 import { formsIn, type TableForms } from './declarations.js';
 import { keyText, rowsNamed } from './declared-tables.js';
 
-/**
- * Describes each harm once. Call it after the logs have run, because they may correct a row. An earlier start has judged the
- * columns in `reviewed`.
- */
+/** What the cluster of these data has judged already. */
+export interface Judged {
+  /** The columns of an earlier start. */
+  readonly forms?: TableForms;
+  /** A version that the cluster has run. */
+  readonly version?: number;
+}
+
+type Converted = Pick<LostValue, 'table' | 'column'>;
+
+const columnOf = ({ table, column }: Converted): Column =>
+  table.columns.find(({ name }) => name === column) as Column;
+
+const lastConversionOf = ({ conversions }: Column): Conversion => conversions.at(-1) as Conversion;
+
+/** Describes each harm once. Call it after the logs have run, because they may correct a row. */
 export function* harmsOfConversions(
-  db: Database,
+  db: StateDatabase,
   version: number,
-  reviewed: TableForms = {},
+  { forms = {}, version: ran = 0 }: Judged = {},
 ): Generator<string> {
-  const isNew = ({ table, column }: Pick<LostValue, 'table' | 'column'>): boolean => {
-    const identity = table.columns.find(({ name }) => name === column)?.identity;
-    return !formsIn(reviewed, table.description.identity)?.some(({ name }) => name === identity);
+  const isNew = (converted: Converted): boolean => {
+    const column = columnOf(converted);
+    const earlier = formsIn(forms, converted.table.description.identity) ?? [];
+    return (
+      lastConversionOf(column).version > ran &&
+      !earlier.some(({ name }) => name === column.identity)
+    );
   };
   const { columns = [], lost = [] } = takeConverted(db) ?? {};
   for (const each of lost.filter(isNew)) {
@@ -28,37 +47,57 @@ export function* harmsOfConversions(
       yield `a migration cannot convert ${show(old)} of ${table.name}.${column} in the row ${keyText(table.fieldsOf(key))}`;
   }
   // Data without an earlier start are a backup, whose cluster may have run the conversion and then retired a value.
-  const judgesSkipped = Object.keys(reviewed).length > 0;
-  for (const { table, column } of columns.filter(isNew)) {
-    const { conversions = [] } = table.columns.find(({ name }) => name === column) ?? {};
-    const own = conversions.at(-1)?.version;
-    if (own === version) yield* misfitsOf(db, table, column);
-    else if (judgesSkipped)
+  const hasEarlierStart = Object.keys(forms).length > 0;
+  for (const converted of columns.filter(isNew)) {
+    const { table } = converted;
+    const column = columnOf(converted);
+    const own = lastConversionOf(column).version;
+    if (own === version) {
+      yield* misfitsOf(db, table, column);
+      if (hasEarlierStart) yield* misfitOfFallback(table, column);
+    } else if (hasEarlierStart)
       for (const misfit of misfitsOf(db, table, column))
         yield `${misfit} (if version ${own} allows that, start it first)`;
   }
 }
 
-function isUncorrected(db: Database, { table, column, key, value }: LostValue): boolean {
+function isUncorrected(db: StateDatabase, { table, column, key, value }: LostValue): boolean {
   const terms = [...table.key.map(({ name }) => name), column].map((name) => `"${name}" IS ?`);
   const sql = `SELECT 1 FROM "${table.name}" WHERE ${terms.join(' AND ')}`;
   return db.get(sql, [...key, value]) !== undefined;
 }
 
-function* misfitsOf(
-  db: Database,
-  { name: table, description, columns, unique }: MergedTable,
-  column: string,
-): Generator<string> {
-  const { choices = null } = columns.find(({ name }) => name === column) ?? {};
-  const gives = `a migration gives ${table}.${column}`;
-  const unlisted =
-    choices &&
-    rowsNamed(db, description, `"${column}" NOT IN (${choices.map(defaultAsSql).join()})`);
-  if (unlisted) yield `${gives} a value that its schema rejects, in ${unlisted}`;
-  for (const list of unique.filter((each) => each.includes(column)).map(listOf)) {
-    const repeated = `(${list}) IN (SELECT ${list} FROM "${table}" GROUP BY ${list} HAVING count(*) > 1)`;
+/** The definition cannot refuse this, because data may have run the statement, which then must not change. */
+function* misfitOfFallback(table: MergedTable, column: Column): Generator<string> {
+  const { fallback } = lastConversionOf(column);
+  const reason = whyNotFit(column, fallback);
+  if (reason !== null)
+    yield `a migration would give ${table.name}.${column.name} its ELSE ${show(fallback)}, which its schema rejects (${reason})`;
+}
+
+function* misfitsOf(db: StateDatabase, table: MergedTable, column: Column): Generator<string> {
+  const { name, description, unique } = table;
+  const gives = `a migration gives ${name}.${column.name}`;
+  const rejected = rejectedRowsOf(db, table, column);
+  if (rejected !== null) yield `${gives} a value that its schema rejects, ${rejected}`;
+  for (const list of unique.filter((each) => each.includes(column.name)).map(listOf)) {
+    const repeated = `(${list}) IN (SELECT ${list} FROM "${name}" GROUP BY ${list} HAVING count(*) > 1)`;
     const rows = rowsNamed(db, description, repeated);
     if (rows !== null) yield `${gives} equal values despite \`unique\`, in ${rows}`;
   }
+}
+
+/** Describes the first row whose value the schema rejects, and counts the others. Returns null if all rows fit. */
+function rejectedRowsOf(db: StateDatabase, table: MergedTable, column: Column): string | null {
+  const selected = listOf([column, ...table.key].map(({ name }) => name));
+  let first: string | null = null;
+  let further = 0;
+  for (const row of db.walkExactly(`SELECT ${selected} FROM "${table.name}"`)) {
+    const [value = null, ...key] = row as SqlValue[];
+    const reason = whyNotFit(column, value);
+    if (reason === null) continue;
+    if (first !== null) further++;
+    first ??= `${show(value)} (${reason}), in the row ${keyText(table.fieldsOf(key))}`;
+  }
+  return further === 0 ? first : `${first} and ${further} more`;
 }

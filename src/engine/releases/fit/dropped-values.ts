@@ -10,6 +10,8 @@ export interface PendingDrop {
   readonly version: number;
   /** `table` or `table.column`, as the migration names it. */
   readonly name: string;
+  /** The identities under which logged writes have its values: the table's, and all that the column has had. */
+  readonly identities: { readonly table: string; readonly columns: readonly string[] | null };
   /** Whether values are lost. `logged` is the latest version whose updates follow the data, or 0 if none follow. */
   readonly losesValues: (logged: number) => boolean;
 }
@@ -35,8 +37,17 @@ export function pendingDropsIn(db: Database, history: NameHistory, written: numb
     const hasValues = isStored
       ? db.get(`SELECT 1 FROM "${stored?.name}" WHERE ${isSet}`) !== undefined
       : hasSpareValues(db, history.droppedBy(step));
+    const [tableIdentity = '', columnIdentity] = history.droppedBy(step);
+    const columns =
+      columnIdentity === undefined
+        ? null
+        : [
+            columnIdentity,
+            ...history.conversionsTo(tableIdentity, columnIdentity).map(({ from }) => from),
+          ];
     return {
       version,
+      identities: { table: tableIdentity, columns },
       name: column === null ? table : `${table}.${column}`,
       losesValues: (logged) => hasValues || logged > (isStored ? 0 : written),
     };

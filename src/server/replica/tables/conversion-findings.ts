@@ -12,7 +12,7 @@ export function conversionFindings(
   previous: TableForms,
   isLate: boolean,
 ): Finding[] {
-  const harms = [...harmsOfConversions(database, service.version, previous)];
+  const harms = [...harmsOfConversions(database, service.version, { forms: previous })];
   const further = harms.splice(NAMED_ROWS).length;
   if (further > 0) harms.push(`the same holds for ${further} further values`);
   return harms.map((harm) => ({
@@ -20,7 +20,7 @@ export function conversionFindings(
     risk: 'queries would show a wrong value',
     remedy: isLate
       ? 'correct it with an update'
-      : 'correct it with the earlier build, or handle it in USING',
+      : 'correct it with the earlier build, or handle it in USING or ELSE',
     refuses: !isLate,
   }));
 }

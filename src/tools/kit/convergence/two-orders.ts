@@ -3,11 +3,18 @@
  * orders.
  */
 
-import type { Database } from '../../../platform/ports/database.js';
+import type { Database, StateDatabase } from '../../../platform/ports/database.js';
 import type { Service } from '../../../engine/service/define.js';
 import { causeOf, Recorder } from './cause.js';
 import type { History, Order, OrderPair } from './history.js';
-import { type Done, ModelReplica, type ReplicaInit, type Run, type Verdict } from './replica.js';
+import {
+  type Done,
+  ModelReplica,
+  type ReplicaInit,
+  type Run,
+  type Verdict,
+  type ReadState,
+} from './replica.js';
 import { describeFailure, describeMistake, type Execution, type Mistake } from './report.js';
 import { changesGlobals } from './variation.js';
 
@@ -29,12 +36,12 @@ export class Trial {
   /** Many pairs in a row have the same first order. */
   #first: { readonly order: Order; readonly outcome: Outcome } | null = null;
 
-  readonly #onFinalState: (database: Database) => void;
+  readonly #onFinalState: (database: StateDatabase) => void;
 
   constructor(
     service: Service,
     init: ReplicaInit,
-    onFinalState: (database: Database) => void = () => {},
+    onFinalState: (database: StateDatabase) => void = () => {},
   ) {
     this.#onFinalState = onFinalState;
     this.#service = service;
@@ -56,7 +63,7 @@ export class Trial {
     if (this.#first?.order !== pair.first) {
       const outcome = this.#execute(
         first,
-        (database) => (this.#onFinalState(database), hashOf(database)),
+        (observed, database) => (this.#onFinalState(database), hashOf(observed)),
       );
       this.#first = { order: pair.first, outcome };
     }
@@ -115,7 +122,7 @@ export class Trial {
     return { kind: 'done', rows: outcome.state, results: outcome.results };
   }
 
-  #execute<State>(run: Run, read: (database: Database) => State): Done<State> | Mistake {
+  #execute<State>(run: Run, read: ReadState<State>): Done<State> | Mistake {
     const outcome = this.#replica.execute(run, read);
     if (outcome.kind !== 'endless') return outcome;
     const order = run.order.slice(0, run.order.indexOf(outcome.number) + 1);
