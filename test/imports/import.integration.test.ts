@@ -402,7 +402,7 @@ describe('hearsay import into a running cluster', () => {
     await admin.close();
     await cluster.close();
     await start();
-    const destination = runningCluster(admin, firm.name);
+    const destination = runningCluster(admin, firm);
     let updates = 0;
     const send: typeof destination.send = (args) =>
       ++updates > 2 ? Promise.reject(new HearsayError('TIMEOUT', 'lost')) : destination.send(args);

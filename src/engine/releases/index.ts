@@ -22,4 +22,5 @@ export { isMerged } from './merged-migration.js';
 export { failedMigration, notedIn } from './migrations.js';
 export type { ObjectColumn } from './object-columns.js';
 export { floorIn } from './rollback/releases.js';
+export { copyMoves, latestConversionIn, MOVES_SQL } from './stored-moves.js';
 export { editionIn, markConverted, markCurrent } from './unconverted-data.js';

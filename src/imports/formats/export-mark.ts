@@ -11,6 +11,9 @@ export const EXPORT_MARK = z.object({
   /** Covers the service's name, version and tables. */
   schemaHash: z.string(),
   takenAt: z.string(),
+  /** The service's version, and that of its latest conversion or 0. An SQLite file has both in its own notes. */
+  version: z.int().optional(),
+  latestConversion: z.int().optional(),
   /** The tables that `--where` has left empty. */
   leftEmpty: z.array(z.string()),
   /** The SHA-256 of each CSV file, which shows whether a program has saved the file since. */
@@ -18,6 +21,9 @@ export const EXPORT_MARK = z.object({
 });
 
 export type ExportMark = z.output<typeof EXPORT_MARK>;
+
+/** Says what the values of an export mean. */
+export type ExportSource = Partial<Pick<ExportMark, 'schemaHash' | 'version' | 'latestConversion'>>;
 
 export function sha256Of(pieces: Iterable<Uint8Array>): string {
   const hash = createHash('sha256');

@@ -9,8 +9,10 @@ import type { PageClient } from '../../client/api.js';
 import { replicasOf } from '../../client/status/member-notes.js';
 import { type MergedTable, mergeWrite } from '../../engine/merged/index.js';
 import { noteProgress, runImport } from '../../engine/recorded/index.js';
+import { latestConversionIn, MOVES_SQL } from '../../engine/releases/index.js';
 import type { Service } from '../../engine/service/define.js';
 import type { StateDatabase } from '../../platform/ports/database.js';
+import { conversionVersionOf } from './export-version.js';
 
 export interface Destination {
   /** Throws HearsayError unless it has these tables, and takes the rows. */
@@ -35,17 +37,42 @@ const SAME_BUILD = 'give --service the build that the cluster runs';
 
 export function runningCluster(
   client: Pick<PageClient, 'query' | 'update' | 'service' | 'status'>,
-  service: string,
+  service: Pick<Service, 'name' | 'version'>,
 ): Destination {
   const update = async (args: ImportArguments, timeoutMs: number): Promise<ImportResult> =>
     (await client.update(IMPORT.name, args, { timeoutMs })).result as ImportResult;
 
+  /** The primary reads the rows as its own version does (rule N22). */
+  async function expectSameConversions(tables: readonly MergedTable[]): Promise<void> {
+    const versions = (await client.status()).members.flatMap(({ status, serviceVersion }) =>
+      status.value === 'UNREACHABLE' ? [] : (serviceVersion ?? []),
+    );
+    const lowest = Math.min(...versions);
+    const highest = Math.max(...versions);
+    const own = Math.max(0, ...tables.flatMap(({ columns }) => columns.map(conversionVersionOf)));
+    if (lowest < own)
+      throw new HearsayError(
+        'VERSION',
+        `a member runs version ${lowest}, and migration ${own} converts a column of these rows: finish that release first`,
+      );
+    if (highest <= service.version) return;
+    // During a release, a member without the latest migrations may answer.
+    if (
+      lowest < highest ||
+      latestConversionIn((await runSql(client, MOVES_SQL)).rows) > service.version
+    )
+      throw new HearsayError(
+        'INVALID',
+        `the cluster runs version ${highest}, which may have converted a column of version ${service.version}: ${SAME_BUILD}`,
+      );
+  }
+
   return {
     async expectFit(tables, { isDryRun }) {
-      if (client.service !== service)
+      if (client.service !== service.name)
         throw new HearsayError(
           'INVALID',
-          `the cluster runs ${client.service}, not ${service}: ${SAME_BUILD}`,
+          `the cluster runs ${client.service}, not ${service.name}: ${SAME_BUILD}`,
         );
       const listing = runSql(client);
       // The refusal of an import says more than that of SQL.
@@ -69,6 +96,7 @@ export function runningCluster(
       // An update without rows fails soon if the user may not import, or the cluster cannot.
       if (!isDryRun) await update({ tables: [] }, FIRST_ANSWER_MS);
       await listing;
+      await expectSameConversions(tables);
     },
 
     select: (sql) => runSql(client, sql),

@@ -30,6 +30,8 @@ export interface ImportRequest {
   readonly table?: string | undefined;
   /** Whether the values pass the schemas. @default those of an export do not */
   readonly values?: 'input' | 'stored' | undefined;
+  /** The values of an export have the form that the service's conversions give. */
+  readonly isConverted?: boolean;
   readonly replaces?: boolean;
   /** Also adds the rows that were removed after an earlier run of this import. */
   readonly isAgain?: boolean;
@@ -106,7 +108,8 @@ async function check(
   const wish = {
     values,
     replaces,
-    schemaHash: service.schemaHash,
+    service,
+    isConverted: request.isConverted === true,
     hasFiles: request.storeFiles !== undefined,
   };
   await destination.expectFit(

@@ -2,7 +2,7 @@
 
 import type { Column } from '../../engine/merged/index.js';
 import type { Unreadable } from '../cells/faults.js';
-import type { ExportMark } from '../formats/export-mark.js';
+import type { ExportMark, ExportSource } from '../formats/export-mark.js';
 import type { TypedTable } from '../cells/typed-rows.js';
 
 export interface InputRow {
@@ -35,7 +35,11 @@ export interface Input {
   readonly label: string;
   readonly path: string;
   /** Present if hearsay has written the input. `mark` is missing if the input was changed since, or has none. */
-  readonly exported?: { readonly mark?: ExportMark | undefined };
+  readonly exported?: {
+    readonly mark?: ExportMark | undefined;
+    /** Also holds for a changed input. */
+    readonly source?: ExportSource | undefined;
+  };
   readonly unit: 'line' | 'row';
   /** Its share in the progress, roughly in bytes. */
   readonly size: number;

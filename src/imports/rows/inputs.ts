@@ -99,7 +99,9 @@ function exportedAs(
   const mark = EXPORT_MARK.safeParse(
     jsonIn(reading(markPath, () => readFileSync(markPath, 'utf8'))),
   ).data;
-  return mark?.files?.[`${name}.csv`] === sha256Of(content()) ? { mark } : {};
+  return mark?.files?.[`${name}.csv`] === sha256Of(content())
+    ? { mark, source: mark }
+    : { source: mark };
 }
 
 function reading<Result>(path: string, read: () => Result): Result {

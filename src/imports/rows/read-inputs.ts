@@ -6,6 +6,7 @@ import type { MergedTable, MergedTables } from '../../engine/merged/index.js';
 import { importedColumnsOf } from '../../engine/recorded/index.js';
 import { RESERVED_PREFIX } from '../../engine/sql/index.js';
 import type { SqlValue } from '../../platform/ports/database.js';
+import { type ImportingService, versionCheckOf } from './export-version.js';
 import type { Findings } from './findings.js';
 import { Unreadable } from '../cells/faults.js';
 import type { Input } from './input.js';
@@ -62,18 +63,20 @@ const STEP_ROWS = 2000;
 export interface ReadingWish extends Omit<RowRules, 'values'> {
   /** The value of `--values`. */
   readonly values: 'input' | 'stored' | undefined;
-  /** That of the service, which an export must share to count as stored values. */
-  readonly schemaHash: string;
+  /** An export must share its `schemaHash` to count as stored values. */
+  readonly service: ImportingService;
+  /** The value of `--converted`. */
+  readonly isConverted: boolean;
 }
 
 export const valuesIn = (
   { exported }: Input,
-  { values, schemaHash }: ReadingWish,
+  { values, service }: ReadingWish,
 ): RowRules['values'] =>
   values ??
   (exported === undefined
     ? 'input'
-    : exported.mark?.schemaHash === schemaHash
+    : exported.mark?.schemaHash === service.schemaHash
       ? 'stored'
       : 'unclear');
 
@@ -139,10 +142,13 @@ export class InputReader {
       if (!changed.has(column)) findings.notice(`${findings.placeOf(origin)}: ${what}`);
       changed.add(column);
     });
+    const { service, isConverted } = this.#wish;
+    const expectVersion = isConverted ? null : versionCheckOf(input, table, service);
     let [size, rows] = [0, 0];
     try {
       for (const { number, fields } of input.rows(target, (read) => (size = read))) {
         origin = [index, number];
+        expectVersion?.(fields instanceof Unreadable ? {} : fields);
         if (fields instanceof Unreadable) findings.faultAt(origin, fields.why);
         else this.#stage(staged, origin, check.check(fields));
         if (++rows % STEP_ROWS === 0) yield size;

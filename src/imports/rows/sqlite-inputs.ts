@@ -12,6 +12,7 @@ import { exactJsonIn } from '../cells/json-values.js';
 import { EXPORT_MARK, MARK_NOTE } from '../formats/export-mark.js';
 import { piecesOf, SQLITE_JOURNALS, SQLITE_MAGIC, watchingFile } from '../formats/files.js';
 import { expectFinished, readableImage, storedRows, unreadable } from '../formats/sqlite-file.js';
+import { versionsIn } from './export-version.js';
 import type { Input, InputRow, Target } from './input.js';
 import { rowidIn } from './names.js';
 import { converted } from './values.js';
@@ -34,6 +35,7 @@ export async function sqliteInputs(
     const database = await openFile(path);
     resources.defer(() => database.close());
     const mark = EXPORT_MARK.safeParse(orElse(() => readNote(database, MARK_NOTE), null)).data;
+    const source = { ...mark, ...versionsIn(database) };
     return database.all<{ name: string; sql: string }>(TABLES).map(({ name, sql }) => {
       const label = `${path}, table ${name}`;
       const count = (): number =>
@@ -42,7 +44,7 @@ export async function sqliteInputs(
         name,
         label,
         path,
-        ...(sql.includes(`CONSTRAINT ${MERGED_MARK} `) && { exported: { mark } }),
+        ...(sql.includes(`CONSTRAINT ${MERGED_MARK} `) && { exported: { mark, source } }),
         unit: 'row',
         // A virtual table may lack its module. That matters only if the table is read.
         size: ROW_BYTES * orElse(count, 0),

@@ -1,5 +1,6 @@
 /** Copies the rows that have one value in one column, such as a tenant's rows, into a new database. */
 
+import { copyMoves, notedIn } from '../../engine/releases/index.js';
 import { quoted, RESERVED_PREFIX } from '../../engine/sql/index.js';
 import type { ExactValue, StateDatabase } from '../../platform/ports/database.js';
 
@@ -30,6 +31,9 @@ export function* copySelected(
 ): Generator<void, SelectedTable[]> {
   const tables: SelectedTable[] = [];
   copy.begin();
+  // An import must know which conversions the rows have seen (rule N22).
+  copy.exec(`PRAGMA user_version = ${notedIn(state)}`);
+  copyMoves(state, copy);
   for (const { name, sql } of state.all<{ name: string; sql: string }>(TABLES)) {
     if (RESERVED_PREFIX.test(name)) continue;
     copy.exec(sql);

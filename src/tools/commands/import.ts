@@ -77,6 +77,10 @@ const FOR_RUNNING_CLUSTER = {
     "whether values pass their columns' schemas (input), or not (stored); default stored for an export",
     oneOf(['input', 'stored']),
   ),
+  isConverted: toggle(
+    '--converted',
+    "accept an export although a migration's CONVERT lies between its version and the service's",
+  ),
   files: flag('--files DIR', 'also store the files that "hearsay export --files" has written'),
   isDryRun: toggle('--dry-run', 'check the rows, count what would change, and write nothing'),
   user: flag(
@@ -160,6 +164,7 @@ function fillRunningCluster(
     renames,
     table,
     values,
+    isConverted: options.isConverted,
     replaces,
     isAgain,
     isDryRun,
@@ -189,7 +194,7 @@ function fillRunningCluster(
                 uploadFiles(ask, ids, files, transfer.progressOf('storing files')),
               );
       const lines = await importRows(
-        runningCluster(client, service.name),
+        runningCluster(client, service),
         { ...request, storeFiles },
         {
           folder: tmpdir(),

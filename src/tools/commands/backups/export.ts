@@ -21,6 +21,7 @@ import { exportsOf } from '../../../services/csv/exports.js';
 import { SQL, type SqlAnswer, type SqlReference } from '../../../base/sql-query.js';
 import { type ExportMark, MARK_FILE, sha256Of } from '../../../imports/formats/export-mark.js';
 import { piecesOf } from '../../../imports/formats/files.js';
+import { versionsIn } from '../../../imports/rows/export-version.js';
 import { ALL_ROWS, type Selection } from '../../../server/shared/selected-rows.js';
 import { spareReportOf } from '../../../engine/spare/index.js';
 import { makeDirectory, writeFileAtomically } from '../../../platform/files/atomic-file.js';
@@ -240,7 +241,11 @@ async function write(
         name,
         sha256Of(piecesOf(join(to, name), 0, Number.POSITIVE_INFINITY)),
       ]);
-      const text = JSON.stringify({ ...mark, files: Object.fromEntries(digests) }, null, 2);
+      const text = JSON.stringify(
+        { ...mark, ...versionsIn(state), files: Object.fromEntries(digests) },
+        null,
+        2,
+      );
       await writing(to, () => writeFileAtomically(join(to, MARK_FILE), [Buffer.from(`${text}\n`)]));
     }
     return files.map(([name]) => name);
