@@ -28,6 +28,7 @@ export const NEEDS = [
       'tools/cli/commands.integration.: find the cluster by themselves',
       'tools/cli/commands.integration.: until a signal',
       'tools/cli/commands.integration.: started by hand',
+      'tools/cli/data-refusals.integration.',
       'tools/cli/failed.integration.: resolves them',
       'tools/cli/own-service.integration.: runs as a cluster of processes',
       'tools/cli/serve.integration.: SIGTERM',
