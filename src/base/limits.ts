@@ -133,6 +133,8 @@ export const LIMITS = {
   branchHistoryMs: 8 * 24 * 3_600_000,
   /** Least wait of a refilled cluster for branches that opened after its backup (rule L6). Beyond: their old updates are unsettled or lost. */
   refillMs: 35 * 24 * 3_600_000,
+  /** Characters in the name of a home (rule Q1). Beyond: INVALID. */
+  homeLength: 256,
   /** Clocks of a branch's latest clients, which count if its own clock is behind its data (rule K10). Beyond: the oldest is dropped. */
   clientClocks: 64,
   /** Forced results kept for retries. Beyond: a retry of the oldest large result is EXPIRED. */

@@ -2,7 +2,6 @@
 
 export { Arithmetic } from './arithmetic.js';
 export { differencesOf, type ServiceBuild } from './build.js';
-export { type OnDropped, warnerOfDropped } from './dropped-refusals.js';
 export { noteFormatters, renewFormatters, withDefaultLocale } from './formatters.js';
 export { GLOBALS } from './globals.js';
 export { guardProcess } from './process-guard.js';

@@ -8,6 +8,7 @@
 /* oxlint-disable no-restricted-globals -- this file follows the real event loop */
 
 import { createHook, executionAsyncResource } from 'node:async_hooks';
+import type { Refusal } from '../../base/refusal.js';
 import { offerStop } from './signals.js';
 import { countStoppedCall } from './stopped-calls.js';
 
@@ -20,8 +21,8 @@ export interface ServiceCall {
   readonly onUncaught: (call: ServiceCall, error: unknown) => void;
   /** What the function itself has created, before it returned. */
   created: Resource[] | null;
-  /** Has the stack of the first `refuse(…)` that the function has called. */
-  refusal?: Error;
+  /** The first refusal that the function has made. */
+  refusal?: Refusal;
   /** The function may be `async`, so it may use the program's pools and queues. */
   readonly mayWait?: boolean;
   /** The work runs in a callback of something that the program may use too, such as a connection. */

@@ -2,6 +2,7 @@
 
 export {
   BUILT_INS,
+  HEED_REFUSALS,
   guardedOperationsOf,
   isBuiltInUpdate,
   isMembersUpdate,

@@ -6,10 +6,8 @@ import { printable } from '../../base/text/printable.js';
 import type { EventSink } from '../../platform/ports/event-sink.js';
 import { RealScheduler } from '../../platform/runtime/system.js';
 import { ProblemLog } from '../../platform/runtime/problem-log.js';
-import type { RecentFaults } from '../../platform/runtime/recent-faults.js';
 import type { Service } from '../service/define.js';
 import { faultWords } from '../../base/text/failure-text.js';
-import { warnerOfDropped } from '../environment/dropped-refusals.js';
 import { installDateFollower } from '../environment/followers.js';
 import { containLeftovers, type LeftoverListener, titleOf } from './leftovers.js';
 import { guardOwnProcess, LOADING, mayBeOfProgram } from '../environment/process-guard.js';
@@ -20,12 +18,8 @@ type Sink = Pick<EventSink, 'say'>;
 /** For service code that runs outside a server, as in an import or a restore. */
 const STDERR: Sink = { say: (_, line) => void process.stderr.write(`${printable(line)}\n`) };
 
-/** `faults` keeps the dropped refusals for the console. */
-export const withLoggedLeftovers = (
-  service: Service,
-  sink = STDERR,
-  faults?: Pick<RecentFaults, 'add'>,
-): Service => containLeftovers(service, logTo(sink, faults));
+export const withLoggedLeftovers = (service: Service, sink = STDERR): Service =>
+  containLeftovers(service, logTo(sink));
 
 /** Runs the import of a service file, whose top level may start timers and connections too. */
 export function asServiceFile<Module>(load: () => Promise<Module>): Promise<Module> {
@@ -37,19 +31,10 @@ export function asServiceFile<Module>(load: () => Promise<Module>): Promise<Modu
   return runAs({ part: LOADING, operation: null, onUncaught, created: null }, load);
 }
 
-function logTo(sink: Sink, faults?: Pick<RecentFaults, 'add'>): LeftoverListener {
-  const scheduler = new RealScheduler();
-  const problems = new ProblemLog(scheduler, sink);
+function logTo(sink: Sink): LeftoverListener {
+  const problems = new ProblemLog(new RealScheduler(), sink);
   const warned = new Set<string>();
-  const warnOfDropped = warnerOfDropped((warning) =>
-    sink.say('warn', `warning: ${warning}`, 'silent-mistake'),
-  );
   return {
-    onDropped: (call, refusal) =>
-      queueMicrotask(() => {
-        faults?.add(call.operation ?? call.part, refusal, scheduler.wallMs());
-        warnOfDropped(call, refusal);
-      }),
     onLeft(call, what) {
       const title = titleOf(call);
       if (warned.has(title)) return;

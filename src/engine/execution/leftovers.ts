@@ -5,7 +5,7 @@ import { failureText } from '../../base/text/failure-text.js';
 import type { Outside } from '../contract/contract.js';
 import type { Service } from '../service/define.js';
 import { isUnfulfilled } from '../environment/promise-state.js';
-import { observeRefusals, type OnDropped } from '../environment/dropped-refusals.js';
+import { observeRefusals } from '../environment/dropped-refusals.js';
 import { FINALIZER, listenersOfService, PROCESS_LISTENER } from '../environment/process-guard.js';
 import { type Resource, runAs, type ServiceCall } from '../environment/service-calls.js';
 
@@ -14,8 +14,6 @@ export interface LeftoverListener {
   readonly onLeft: (call: ServiceCall, what: string) => void;
   /** Work that `call` has started has thrown or rejected. */
   readonly onUncaught: ServiceCall['onUncaught'];
-  /** The `apply` of a logged call has made a refusal, and has then let its call pass. */
-  readonly onDropped?: OnDropped;
 }
 
 /** Other resources are no sign of a mistake: `console.log` and `crypto.randomUUID` create some. */
@@ -39,7 +37,7 @@ const originals = new WeakMap<Service, Service>();
 /** Returns a service whose leftovers end no process. If `given` is such a service, `listener` replaces its listener. */
 export function containLeftovers(
   given: Service,
-  { onLeft, onUncaught, onDropped }: LeftoverListener,
+  { onLeft, onUncaught }: LeftoverListener,
 ): Service {
   const service = originals.get(given) ?? given;
   observeRefusals();
@@ -55,16 +53,9 @@ export function containLeftovers(
   const start = <Result>(part: string, operation: string | null, work: () => Result): Result =>
     runAs(waitingCall(part, operation), work);
 
-  /** Only a logged call needs `hasPassed`, because a dropped refusal refuses every other call. */
-  function complete<Result>(
-    part: string,
-    operation: string | null,
-    work: () => Result,
-    hasPassed?: (result: Result) => boolean,
-  ): Result {
+  function complete<Result>(part: string, operation: string | null, work: () => Result): Result {
     const call: ServiceCall = { part, operation, onUncaught, created: null };
     const result = runAs(call, work);
-    if (call.refusal !== undefined && hasPassed?.(result) === true) onDropped?.(call, call.refusal);
     const what = call.created === null ? undefined : wordsOf(call.created);
     if (what !== undefined) onLeft(call, what);
     return result;
@@ -82,7 +73,7 @@ export function containLeftovers(
       const call = waitingCall('the lookup', operation);
       const found = await runAs(call, () => service.lookUp(operation, args, user, apart(outside)));
       if (call.refusal === undefined) return found;
-      throw new HearsayError('REFUSED', failureText(call.refusal.cause ?? call.refusal));
+      throw new HearsayError('REFUSED', failureText(call.refusal));
     },
     check: (db, operation, ...rest) =>
       complete(withRule('check'), operation, () => service.check(db, operation, ...rest)),
@@ -91,19 +82,9 @@ export function containLeftovers(
         service.query(db, operation, args, user, claims, around),
       ),
     apply: (db, operation, args, context) =>
-      complete(
-        'apply',
-        operation,
-        () => service.apply(db, operation, args, context),
-        () => true,
-      ),
+      complete('apply', operation, () => service.apply(db, operation, args, context)),
     applyForced: (db, operation, args, context) =>
-      complete(
-        'apply',
-        operation,
-        () => service.applyForced(db, operation, args, context),
-        ({ kind }) => kind === 'value',
-      ),
+      complete('apply', operation, () => service.applyForced(db, operation, args, context)),
     forget: (db, before) => complete('forget', null, () => service.forget(db, before)),
     bringForward: (...given) => start('a migration', null, () => service.bringForward(...given)),
     seed: (db, source, progress) =>

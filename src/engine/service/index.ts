@@ -5,3 +5,4 @@ export { expectFoundable } from './founding.js';
 export { checkedService } from './own-release.js';
 export type { Recording } from './recording.js';
 export { withReplayer } from './replaying.js';
+export { heedsRefusalsFromMs } from './dropped-in-calls.js';

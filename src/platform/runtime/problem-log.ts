@@ -33,15 +33,14 @@ interface Said {
 }
 
 export class ProblemLog {
-  readonly faults: RecentFaults;
+  readonly faults = new RecentFaults();
   readonly #scheduler: Scheduler;
   readonly #sink: Pick<EventSink, 'say'>;
   readonly #lines = { detail: 0, warn: 0 };
   readonly #last = new Map<string, Said>();
   #timer: TimerHandle | null = null;
 
-  constructor(scheduler: Scheduler, sink: Pick<EventSink, 'say'>, faults = new RecentFaults()) {
-    this.faults = faults;
+  constructor(scheduler: Scheduler, sink: Pick<EventSink, 'say'>) {
     this.#scheduler = scheduler;
     this.#sink = sink;
   }

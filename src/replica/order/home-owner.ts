@@ -1,6 +1,7 @@
 /** Finds out whether this replica's site may decide the updates of a home now (rules Q3, Q8). */
 
 import { type MemberId, type Name, nameOf } from '../../base/ids.js';
+import { LIMITS } from '../../base/limits.js';
 import { alternatives, show } from '../../base/text/phrases.js';
 import type { Membership } from '../../log/membership.js';
 import { VectorTimestamp } from '../../timestamp/vector-timestamp.js';
@@ -30,6 +31,11 @@ export function objectionToHome(state: OrderState, home: string): Objection | un
   const { membership, self, branches } = state;
   if (home === '')
     return { code: 'INVALID', message: 'the argument that `home` names must be a name' };
+  if (home.length > LIMITS.homeLength)
+    return {
+      code: 'INVALID',
+      message: `the name of this home has ${home.length} characters, and ${LIMITS.homeLength} are allowed: use a short key as the home`,
+    };
   if (home === self.name && membership.isBranch(self.memberId)) {
     const { doubt } = branches;
     return doubt === null ? undefined : notYet(`${home} decides no updates, because ${doubt}`);

@@ -23,7 +23,6 @@ import type { Watchdog } from '../../platform/ports/watchdog.js';
 import type { CoreLoop } from '../../platform/runtime/core-loop.js';
 import type { LinkId, Links } from '../../platform/runtime/links.js';
 import type { ProblemLog } from '../../platform/runtime/problem-log.js';
-import type { RecentFaults } from '../../platform/runtime/recent-faults.js';
 import type { Outside } from '../../engine/contract/contract.js';
 import type { Service } from '../../engine/service/define.js';
 import type { MemberAddress } from '../../wire/messages.js';
@@ -64,8 +63,6 @@ export interface FrontendComponents {
   /** With these, front ends vouch for lookups to each other (rule A50). */
   readonly seals?: Seals;
   readonly sink: EventSink;
-  /** The process's errors of service code, for the console. @default a list of the driver's own */
-  readonly faults?: RecentFaults;
   /** Returns the authenticated user of a connection; null without tokens. */
   readonly visitorAt?: (connection: Connection) => Visitor | null;
   /** Absent if the front end checks tokens. */

@@ -33,7 +33,6 @@ import {
 } from '../../platform/transport/listener/open-files.js';
 import { tunnelsThrough } from '../../platform/transport/proxy.js';
 import { WebSocketTransport } from '../../platform/transport/ws-transport.js';
-import { RecentFaults } from '../../platform/runtime/recent-faults.js';
 import type { MemberAddress } from '../../wire/messages.js';
 import type { Address } from '../flags.js';
 import type { FrontendOptions, ReplicaOptions } from '../shared/options.js';
@@ -68,8 +67,7 @@ export async function openAdapters(
   const random = new SystemRandom();
   const sinks = await openSinks(options);
   const sink = sharingBranchEvents(sinks.sink, options);
-  const faults = new RecentFaults();
-  const service = withLoggedLeftovers(options.service, sink, faults);
+  const service = withLoggedLeftovers(options.service, sink);
   const network = await openNetwork(options, scheduler, sink, role === 'replica', credentials);
   const discovery = discoveryOf(options, { scheduler, random, say: sink.say.bind(sink) });
   const { transport } = network;
@@ -85,7 +83,7 @@ export async function openAdapters(
       eagerMs: EAGER_MS,
       isMetered,
     });
-  const components = { scheduler, random, transport, keepConnected: keep, sink, faults };
+  const components = { scheduler, random, transport, keepConnected: keep, sink };
   return { name, service, sinks, discovery, components, ...network };
 }
 

@@ -32,7 +32,6 @@ import type { Recovered } from '../../replica/step.js';
 import type { AddressSource } from '../../platform/runtime/address-book.js';
 import type { CoreLoop } from '../../platform/runtime/core-loop.js';
 import type { Links } from '../../platform/runtime/links.js';
-import type { RecentFaults } from '../../platform/runtime/recent-faults.js';
 import type { Service } from '../../engine/service/define.js';
 import type { Boot } from '../../wire/messages/membership.js';
 import type { Hello, MemberAddress } from '../../wire/messages.js';
@@ -65,8 +64,6 @@ export interface ReplicaComponents {
   readonly measureDisk?: () => DiskSpace | null;
   readonly service: Service;
   readonly sink: EventSink;
-  /** The process's errors of service code, for the console. @default a list of the driver's own */
-  readonly faults?: RecentFaults;
   /** 99th percentile of the event loop's delay since the last call, ms. */
   readonly loopDelayMs: () => number;
   /** Subscribes to faults that the launcher injects. */

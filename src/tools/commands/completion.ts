@@ -15,13 +15,9 @@ export const completionCommand = command({
 
   async run({ shell }, { stdout }, commands) {
     const all = (await loadAll(commands)).map(([name, declared]): Completed => {
-      const syntax = syntaxOf(shownTableOf(declared));
+      const syntax = withOperations(name, syntaxOf(shownTableOf(declared)));
       const flags = syntax.filter(({ kind }) => kind === 'flag');
-      const own = operations.filter(({ kind }) => kind === name).map((each) => each.name);
-      const words =
-        own.length > 0
-          ? unique(own)
-          : candidatesFor(...syntax.filter(({ kind }) => kind !== 'flag'));
+      const words = candidatesFor(...syntax.filter(({ kind }) => kind !== 'flag'));
       return { name, about: declared.about, flags, words };
     });
     stdout.write(`${HEADERS[shell]}\n${shell === 'fish' ? fish(all) : bash(all)}\n`);
@@ -54,6 +50,14 @@ function candidatesFor(...syntax: readonly Syntax[]): Candidates {
 }
 
 const operations = [...services.values()].flatMap((service) => service.operations);
+
+/** Lets `query` and `update` suggest the built-in operations. Their own declarations lack those, so that they load no engine. */
+export function withOperations(command: string, syntax: readonly Syntax[]): Syntax[] {
+  const suggestions = operations.filter(({ kind }) => kind === command).map(({ name }) => name);
+  return syntax.map((word, at) =>
+    at === 0 && suggestions.length > 0 ? { ...word, suggestions } : word,
+  );
+}
 
 /**
  * Returns an operation's arguments in the form `movieId=`. Several services may share the operation's

@@ -8,13 +8,11 @@ import {
   guardProcess,
   intercepted,
   type Method,
-  type OnDropped,
   replaceGlobal,
   runAs,
   type ServiceCall,
   sharedChange,
   undoAll,
-  warnerOfDropped,
 } from '../../engine/environment/index.js';
 import { containLeftovers, titleOf } from '../../engine/execution/index.js';
 import { LeftoverError } from './convergence/report.js';
@@ -22,29 +20,21 @@ import { LeftoverError } from './convergence/report.js';
 const REMEDY =
   'get outside data in a lookup, and act on updates by following the change feed, or set allowLeftovers if the work is harmless';
 
-/**
- * Runs a test of the services that `watch` returns. Rejects if one of their functions leaves work behind. Emits a warning for each
- * dropped refusal, also if the test fails, and adds it to the result.
- */
-export async function trappingLeftovers<Result extends { readonly warnings?: readonly string[] }>(
-  test: (watch: (service: Service) => Service, onDropped: OnDropped) => Promise<Result>,
+/** Runs a test of the services that `watch` returns. Rejects if one of their functions leaves work behind. */
+export async function trappingLeftovers<Result>(
+  test: (watch: (service: Service) => Service) => Promise<Result>,
   allowLeftovers = false,
 ): Promise<Result> {
-  const dropped: string[] = [];
-  const onDropped = warnerOfDropped((warning) => dropped.push(warning));
   const trap = new LeftoverTrap(allowLeftovers);
   const restore = undoAll([guardProcess(), separateConsole()]);
   try {
-    const result = await test((service) => trap.watch(service, onDropped), onDropped);
+    const result = await test((service) => trap.watch(service));
     await trap.close();
-    return dropped.length === 0
-      ? result
-      : { ...result, warnings: [...(result.warnings ?? []), ...dropped] };
+    return result;
   } catch (error) {
     throw trap.causeOf(error);
   } finally {
     restore();
-    for (const warning of dropped) process.emitWarning(warning, 'HearsayWarning');
   }
 }
 
@@ -76,9 +66,8 @@ class LeftoverTrap {
   }
 
   /** Returns a service whose functions throw LeftoverError if they leave work behind. */
-  watch(service: Service, onDropped: OnDropped): Service {
+  watch(service: Service): Service {
     return containLeftovers(service, {
-      onDropped,
       onLeft: (call, what) => this.#onLeft(call, what),
       onUncaught: (call, error) => this.#onUncaught(call, error),
     });

@@ -5,7 +5,7 @@ import { NO_CLAIMS } from '../../base/claims.js';
 import type { Shape } from '../../engine/contract/index.js';
 import type { Arguments } from '../../engine/contract/contract.js';
 import type { Service } from '../../engine/service/define.js';
-import { atTime, type OnDropped, restoreRealTime } from '../../engine/environment/index.js';
+import { atTime, restoreRealTime } from '../../engine/environment/index.js';
 import { containLeftovers, StatementWarnings } from '../../engine/execution/index.js';
 import { loadSqlJsModule, openSqlDatabase } from '../../engine/sqlite/index.js';
 import type { StateDatabase } from '../../platform/ports/database.js';
@@ -49,12 +49,8 @@ export class StatementMistakes {
   }
 
   /** Runs each query until it answers once. Only a query that reads outside its `needs` fails the test. */
-  async tryQueries(
-    given: Service,
-    environment: ProcessEnvironment,
-    onDropped: OnDropped,
-  ): Promise<void> {
-    const service = containLeftovers(given, { onLeft: clearTimers, onDropped, onUncaught() {} });
+  async tryQueries(given: Service, environment: ProcessEnvironment): Promise<void> {
+    const service = containLeftovers(given, { onLeft: clearTimers, onUncaught() {} });
     let database = this.#database;
     const state = database.export();
     for (const { name } of service.operations.filter(({ kind }) => kind === 'query')) {

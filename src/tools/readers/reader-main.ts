@@ -27,7 +27,6 @@ import {
   LIFELINE_FD,
   PAGES_FD,
   packEvent,
-  packThrown,
   type ToReader,
 } from './reader-messages.js';
 
@@ -89,11 +88,7 @@ const watchdog: Watchdog = {
 };
 
 async function load(build: ReaderBuild): Promise<Service> {
-  const faults = {
-    add: (operation: string, error: unknown) =>
-      send({ kind: 'dropped', operation, error: packThrown(error) }),
-  };
-  const service = withLoggedLeftovers(await loadBuild(build), sink, faults);
+  const service = withLoggedLeftovers(await loadBuild(build), sink);
   const database = await openView(new Uint8Array(), true);
   database.all(WARM_UP);
   database.close();

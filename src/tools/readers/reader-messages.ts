@@ -27,11 +27,10 @@ export type FromReader =
   | { readonly kind: 'ready' }
   | { readonly kind: 'unloadable'; readonly why: string }
   | { readonly kind: 'say'; readonly line: Parameters<EventSink['say']> }
-  | { readonly kind: 'dropped'; readonly operation: string; readonly error: unknown }
   | { readonly kind: 'event'; readonly event: ReaderEvent; readonly isLarge: boolean };
 
 /** Keeps all that the log and the console show of a thrown value, which may be impossible to clone. */
-export function packThrown(thrown: unknown): unknown {
+function packThrown(thrown: unknown): unknown {
   const message = failureText(thrown);
   return orElse(() => {
     if (!isError(thrown)) return message;
@@ -40,7 +39,7 @@ export function packThrown(thrown: unknown): unknown {
   }, message);
 }
 
-export const unpackThrown = (packed: unknown): unknown =>
+const unpackThrown = (packed: unknown): unknown =>
   typeof packed === 'string' ? packed : Object.assign(new Error('thrown in a reader'), packed);
 
 /** Encodes an answer as the wire does. So a huge answer never reaches the replica's thread. */

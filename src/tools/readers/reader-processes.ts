@@ -16,7 +16,6 @@ import {
   RANGE_BYTES,
   type ToReader,
   unpackEvent,
-  unpackThrown,
 } from './reader-messages.js';
 
 type Environment = Readonly<Record<string, string | undefined>>;
@@ -131,11 +130,9 @@ export class ReaderProcesses implements Readers {
   }
 
   #onMessage(reader: Reader, message: FromReader): void {
-    const { sink, faults } = this.#init;
+    const { sink } = this.#init;
     if (!this.#readers.has(reader)) return;
     if (message.kind === 'say') sink.say(...message.line);
-    else if (message.kind === 'dropped')
-      faults.add(message.operation, unpackThrown(message.error), Date.now());
     else if (message.kind === 'ready') reader.isReady = this.isUsable = true;
     else if (message.kind === 'unloadable') {
       this.#onUnusable(message.why);

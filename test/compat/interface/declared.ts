@@ -9,6 +9,7 @@ import { openApiOf } from '../../../src/server/http/openapi.js';
 import { REPLICA_METRICS } from '../../../src/server/replica/metrics.js';
 import { services } from '../../../src/services/registry.js';
 import { loadAll, tableOf } from '../../../src/tools/cli/command.js';
+import { withOperations } from '../../../src/tools/commands/completion.js';
 import { COMMANDS } from '../../../src/tools/commands/index.js';
 import { filesIn, read } from '../../docs/pages.js';
 
@@ -27,7 +28,7 @@ async function commandLines(): Promise<string[]> {
   const commands = await loadAll({ ...COMMANDS, ...LAB_COMMANDS });
   return commands.flatMap(([name, command]) =>
     [...services.values()].flatMap((service) => {
-      const words = syntaxOf(tableOf(command, service));
+      const words = withOperations(name, syntaxOf(tableOf(command, service)));
       const positional = words.filter(({ kind }) => kind !== 'flag');
       const facts = words.flatMap((word) => {
         const usage =

@@ -13,7 +13,7 @@ describe('metrics', () => {
     const took = new Distribution([0.1, 1]);
     for (const seconds of [0.1, 0.5, 0.75, 3]) took.observe(seconds);
     const { counter, gauge, histogram } = metricsOf<{ readonly figures: { sentBytes: number } }>();
-    const answer = metricsAnswer(
+    const answer = await metricsAnswer(
       'rm-1',
       [
         counter('sent_bytes_total', 'Bytes sent.', ({ figures }) => [

@@ -40,19 +40,15 @@ const makeUpdate = (random: { below(limit: number): number }) => ({
   user: 'ann',
 });
 
-const warnedIn = ({ warnings = [] }: { warnings?: readonly string[] }): unknown[] =>
-  warnings.map(
-    (warning) => /^in (\w+), refuse.*dropped-refusals\.test\.[jt]s:\d+/.exec(warning)?.[1],
-  );
-
 describe('a refusal that a logged call drops only in its execution, in the test kit', () => {
-  it('gets one warning from checkConvergence', async () => {
-    expect(warnedIn(await checkConvergence(service, { makeUpdate, histories: 3 }))).to.deep.equal([
-      'add',
-    ]);
+  it('fails checkConvergence', async () => {
+    const failure = await checkConvergence(service, { makeUpdate, histories: 3 }).catch(String);
+    expect(failure).to.include('not two');
   });
 
-  it('gets one warning from simulate', async () => {
-    expect(warnedIn(await simulate(service, { makeUpdate }, { seed: 1 }))).to.have.members(['add']);
+  it('fails simulate', async () => {
+    expect(await simulate(service, { makeUpdate }, { seed: 1 }).catch(String)).to.include(
+      'not two',
+    );
   });
 });

@@ -154,6 +154,13 @@ describe('a home', function () {
     });
   });
 
+  it('has a name of limited length', async () => {
+    await start();
+    expect(await stock('rm-1', 'w'.repeat(256), 1)).to.equal(null);
+    for (const site of ['rm-1', 'br-1'])
+      expectFailure(await stock(site, 'w'.repeat(100_000), 1), 'INVALID', 'has 100000 characters');
+  });
+
   describe('with a check', () => {
     const isLeft = (db: Database, shop: string): boolean =>
       db.get('SELECT 1 FROM stock WHERE shop = ? AND "left" > 0', [shop]) !== undefined;
