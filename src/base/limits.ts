@@ -22,6 +22,8 @@ export const LIMITS = {
   resultLength: 256 * 1024,
   /** Any text outside arguments, such as a user's name. Beyond: INVALID. */
   stringLength: 1024,
+  /** A datetime in a column, also inside an object or a list. Beyond: the update is refused. */
+  datetimeLength: 64,
   /** The timeout of any request but a query. Beyond: INVALID. */
   timeoutMs: 60_000,
   /** A query's timeout, and its `queryMs`. Beyond: INVALID. */

@@ -9,7 +9,7 @@ const [ws, at] = [z.string(), z.iso.datetime({ offset: true })];
 const visit = z.object({ ws, id: z.int(), at, rank: z.int().default(0) });
 
 const idsBy = (clauses: string) => ({
-  args: z.object({ ws, at }),
+  args: z.object({ ws, at: z.string() }),
   run: (
     db: { all(sql: string, params: string[]): { id?: unknown }[] },
     args: { ws: string; at: string },
@@ -75,5 +75,19 @@ describe('datetimes in local and watched queries', function () {
       await rows.agrees(top, 'top', { at: `${DAY}00:00:00Z` });
       await rows.update('add', { id: 4, at: `${DAY}07:00:00-02:00` });
       await rows.becomes(remote, 'both visits', ({ value }) => value === 2);
+    }));
+
+  it('have the same bounds on a device and at the cluster', () =>
+    RowScene.playIn({ service }, async (rows) => {
+      await rows.update('add', { id: 1, at: `${DAY}01:00:00+01:00` });
+      const { tab, watch } = await rows.open();
+      const day = { at: '2026-02-03' };
+      const midnight = watch('equal', day);
+      await rows.answered(midnight);
+      await rows.agrees(midnight, 'equal', day);
+      tab.goOffline();
+      const zoned = watch('equal', { at: `${DAY}09:00:00+09:00[Asia/Tokyo]` });
+      expect([midnight, zoned].map((shown) => shown.at(-1)?.value)).to.deep.equal(['1', '1']);
+      expect(watch('since', { at: 'today' }).at(-1)?.error?.message).to.include('which is no time');
     }));
 });

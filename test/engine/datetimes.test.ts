@@ -4,16 +4,21 @@ import { expect } from 'chai';
 import * as fc from 'fast-check';
 import { z } from 'zod';
 import type { SessionId } from '../../src/base/ids.js';
+import { LIMITS } from '../../src/base/limits.js';
 import { Engine } from '../../src/engine/engine.js';
 import { answerSql } from '../../src/engine/guard/read-only-sql.js';
 import { defineService } from '../../src/engine/service/define.js';
-import { BY_INSTANT } from '../../src/engine/sql/datetimes.js';
+import { BY_INSTANT } from '../../src/engine/sql/instants/names.js';
 import { openSqlDatabase, type SqlDatabase } from '../../src/engine/sqlite/sql-database.js';
 import { bodyFrom } from '../../src/wire/digest.js';
+import { openService, sourceOf } from './support.js';
 
 const ZONED = z.iso.datetime({ offset: true });
 const UTC = z.iso.datetime({ precision: 3 });
-const args = z.object({ sql: z.string(), params: z.array(z.string()).default([]) });
+const args = z.object({
+  sql: z.string(),
+  params: z.array(z.union([z.string(), z.number()])).default([]),
+});
 const HALF = '🍵'.slice(0, 1);
 
 const service = defineService({
@@ -31,6 +36,13 @@ const service = defineService({
       },
     },
     alarms: { key: { id: z.int() }, columns: { times: z.array(ZONED) } },
+    offers: {
+      key: { id: z.int() },
+      columns: {
+        ends: z.union([ZONED, z.literal('never')]),
+        starts: z.union([ZONED, z.iso.date()]),
+      },
+    },
     readings: { key: { sensor: z.int(), at: UTC } },
     texts: { key: { id: z.int() }, columns: { at: z.string() }, indexes: [['at']] },
   },
@@ -38,6 +50,11 @@ const service = defineService({
   queries: { all: { args, run: (db, { sql, params }) => db.all(sql, params) } },
   updates: {
     read: { ordering: 'forced', args, apply: (db, { sql, params }) => db.all(sql, params) },
+    put: {
+      ordering: 'forced',
+      args: z.object({ table: z.enum(['visits', 'trips', 'alarms']), row: z.looseObject({}) }),
+      apply: (db, { table, row }) => db.put(table, row as never),
+    },
     name: {
       ordering: 'forced',
       args: z.object({}),
@@ -59,7 +76,7 @@ const TIMES = [
 ] as const;
 const THIRD = '2026-02-03T12:00:00.500+01:00';
 
-const IDS: readonly (readonly [sql: string, ids: string, ...params: string[]])[] = [
+const IDS: readonly (readonly [sql: string, ids: string, ...params: (string | number)[]])[] = [
   ['SELECT id FROM visits ORDER BY at', '1,2,3,4,5'],
   ['SELECT id FROM main.visits v ORDER BY v."AT" DESC LIMIT 2', '5,4'],
   ['SELECT * FROM visits ORDER BY 3', '1,2,3,4,5'],
@@ -111,11 +128,95 @@ const IDS: readonly (readonly [sql: string, ids: string, ...params: string[]])[]
   ['SELECT id FROM alarms ORDER BY times ->> 0', '1,2,3,4,5'],
   ['SELECT a.id FROM alarms a, json_each(times) t WHERE t.value > ? ORDER BY 1', '4,5', THIRD],
   ['SELECT id FROM alarms ORDER BY (SELECT min(value) FROM json_each(times))', '1,2,3,4,5'],
+  // A bound may have any usual spelling of a time.
+  ['SELECT id FROM visits WHERE at = ?', '2', '2026-02-03T06:00:00-05:00[America/New_York]'],
+  ['SELECT id FROM visits WHERE at = ?', '2', '2026-02-03T12:00:00+0100'],
+  ["SELECT id FROM visits WHERE at = '2026-02-03 12:00+01'", '2'],
+  ["SELECT id FROM visits WHERE at >= ? || 'T11' AND id < 3", '2', '2026-02-03'],
+  ['SELECT id FROM offers WHERE ends = ?', '1', '2026-03-01'],
+  ["SELECT id FROM offers WHERE ends <= '2026-03'", '1'],
+  ["SELECT id FROM offers WHERE ends IN (SELECT date(?, '+1 day'))", '1', '2026-02-28'],
+  ["SELECT id FROM offers WHERE ends = '2026-02-28T24:00:00Z'", '1'],
+  ['SELECT id FROM visits WHERE at > ? AND at > ? AND id = 1', '1', '', 0],
+  ["SELECT id FROM visits WHERE coalesce(until, '9999') > at AND id = 1", '1'],
+  // The schema allows further texts.
+  ['SELECT id FROM offers WHERE ends = ?', '2', 'never'],
+  ["SELECT id FROM offers WHERE starts = '2026-02-01' ORDER BY id", '1,2'],
+  // A date function writes a datetime if it keeps the date and the time.
+  [
+    "SELECT id FROM visits WHERE datetime(at) BETWEEN '2026-02-03 11:30:00' AND '2026-02-03 24:00:00'",
+    '5',
+  ],
+  ["SELECT id FROM visits WHERE datetime(at, '+1 hour') < '2026-02-03T13:00:00+01:00'", '1'],
+  [
+    "SELECT id FROM visits WHERE strftime('%Y-%m-%dT%H:%M:%SZ', at) < '2026-02-03T12:00+01:00'",
+    '1',
+  ],
+  // Any part of a union makes its column a datetime.
+  [
+    `SELECT id FROM (SELECT 0 id, '2026-02-03T11:15:00Z' at UNION ALL SELECT id, at FROM visits) ORDER BY at`,
+    '1,2,3,4,0,5',
+  ],
+  [
+    'SELECT 0 id, ? at UNION SELECT id, at FROM visits ORDER BY at',
+    '1,2,3,4,0,5',
+    '2026-02-03T12:15+01:00[Europe/Rome]',
+  ],
+  ['SELECT id FROM visits WHERE ? IN (until, at)', '3', THIRD],
   // These are no declared datetimes.
+  ["SELECT id FROM visits WHERE strftime('%H:%M', at) BETWEEN '11:30' AND '24:00'", '5'],
+  ["SELECT id FROM visits WHERE CASE WHEN at > '2026' THEN room COLLATE NOCASE END = 'C'", '5'],
+  ["SELECT id FROM visits ORDER BY iif(at > '2026', note, '')", '5,4,3,2,1'],
+  [
+    "SELECT id FROM visits WHERE unixepoch(at) > ? AND at COLLATE BINARY <> 'soon'",
+    '5',
+    1_770_117_000,
+  ],
+  ["SELECT id FROM trips WHERE leg ->> 'note' > 'a' OR leg ->> ? = 'a' OR id = 1", '1', 'note'],
   ["SELECT id FROM trips ORDER BY leg ->> 'note'", '5,4,3,2,1'],
   ['SELECT id FROM visits ORDER BY note', '5,4,3,2,1'],
   ['SELECT t.id FROM texts t JOIN visits v USING (id) ORDER BY t.at', '5,4,3,2,1'],
   ['SELECT id FROM visits ORDER BY at COLLATE BINARY', '5,4,3,2,1'],
+];
+
+const NUMBER = 'which is no time: pass new Date(ms).toISOString()';
+const TEXT = 'which is no time: write a time such as';
+
+const FAILURES: readonly (readonly [
+  sql: string,
+  message: string,
+  ...params: (string | number)[],
+])[] = [
+  [
+    'SELECT id FROM visits WHERE at > ?',
+    `1770117000000 in parameter 1, ${NUMBER}`,
+    1_770_117_000_000,
+  ],
+  ['SELECT id FROM visits WHERE id = ? AND 2026 < at', `2026, ${NUMBER}`, 99],
+  [
+    "SELECT id FROM trips WHERE id = ? AND leg ->> '$.start.at' < ?",
+    `in parameter 2, ${NUMBER}`,
+    99,
+    1,
+  ],
+  ['SELECT max(at) > :since FROM visits WHERE id = :id', `in parameter 1, ${NUMBER}`, 1, 99],
+  ['SELECT id FROM visits WHERE coalesce(until, ?) > at', NUMBER, 1],
+  ['SELECT max(at, ?) FROM visits', NUMBER, 1],
+  ['SELECT id FROM visits WHERE at > unixepoch(?)', `a number, ${NUMBER}`, '2026-02-03'],
+  [
+    'SELECT id FROM visits WHERE at IN (SELECT value FROM json_each(?))',
+    `a number, ${NUMBER}`,
+    '[1]',
+  ],
+  ['SELECT id FROM visits WHERE at > room', `another value, ${TEXT}`],
+  ['SELECT id FROM visits WHERE at > ?', TEXT, new Date(0).toUTCString()],
+  ['SELECT id FROM visits WHERE at > ?', TEXT, '2026-02-03T10:00:00[Europe/Rome]'],
+  ["SELECT id FROM visits WHERE at BETWEEN '2026-02-01' AND '2026-02-31'", TEXT],
+  ["SELECT id FROM offers WHERE ends = 'sometime'", TEXT],
+  [
+    "SELECT 1 WHERE (SELECT at, id FROM visits) = (SELECT '2026', 1)",
+    'compare each column by itself',
+  ],
 ];
 
 describe('a declared datetime', () => {
@@ -130,11 +231,13 @@ describe('a declared datetime', () => {
       db.run('INSERT INTO trips VALUES (?, ?)', [id, JSON.stringify({ start: { at }, note: at })]);
       db.run('INSERT INTO alarms VALUES (?, ?)', [id, JSON.stringify([at])]);
     }
+    db.run(`INSERT INTO offers VALUES
+      (1, '2026-03-01T01:00:00+01:00', '2026-02-01'), (2, 'never', '2026-02-01T00:00:00Z')`);
     db.run("INSERT INTO readings VALUES (7, '2026-02-03T11:00:00.500Z')");
   });
   after(() => db.close());
 
-  const all = (sql: string, ...params: string[]) =>
+  const all = (sql: string, ...params: (string | number)[]) =>
     service.query(db, 'all', { sql, params }, 'ann') as { id: number }[];
   const admin = (sql: string) => answerSql(db, service.visibleStatements, { sql }, service).rows;
 
@@ -145,19 +248,69 @@ describe('a declared datetime', () => {
     const id = { session: 'session-1' as SessionId, n, operation, user: 'ann', stamp };
     const body = { ...bodyFrom(id, { ...given }), trial: { isAfterRead: true } };
     const [tried] = engine.tryForced([body], stamp, () => false);
-    if (tried === undefined || !('decision' in tried)) return expect.fail('no decision');
+    if (tried === undefined || !('decision' in tried)) return expect.fail(JSON.stringify(tried));
     const result = engine.applyForced({ ...body, decision: tried.decision });
     return result.kind === 'value' ? result.value : expect.fail(result.message);
   }
 
   for (const [sql, ids, ...params] of IDS)
-    it(`is compared rightly in ${sql}`, () => {
+    it(`is compared rightly in ${sql} ${params.join()}`, () => {
       expect(
         all(sql, ...params)
           .map(({ id }) => id)
           .join(),
       ).to.equal(ids);
     });
+
+  for (const [sql, message, ...params] of FAILURES)
+    it(`is compared with no other value in ${sql} ${params.join()}`, () => {
+      expect(() => all(sql, ...params)).to.throw(message);
+    });
+
+  it("is compared with no number in a forced update, or in an administrator's SQL", () => {
+    expect(() =>
+      force('read', { sql: 'SELECT id FROM visits WHERE at > ?', params: [1] }),
+    ).to.throw(NUMBER);
+    expect(() => admin('SELECT id FROM visits WHERE at > 1')).to.throw(NUMBER);
+    expect(() => admin('SELECT id FROM visits WHERE at > id')).to.throw(NUMBER);
+  });
+
+  it('is compared so in the statements of a seed', async () => {
+    const seeded = defineService({
+      name: 'seeded',
+      tables: { visits: { key: { id: z.int() }, columns: { at: ZONED } } },
+      schema: { forced: 'CREATE TABLE late (id INTEGER PRIMARY KEY, n INTEGER) WITHOUT ROWID' },
+      seed(seeding) {
+        for (const [id, at] of TIMES.entries()) seeding.put('visits', { id, at });
+        seeding.run('INSERT INTO late (id) SELECT id FROM visits WHERE at >= ?', [THIRD]);
+        seeding.run('UPDATE late SET n = at = ? FROM visits v WHERE v.id = late.id', [THIRD]);
+        seeding.run('DELETE FROM late WHERE id = (SELECT id FROM visits ORDER BY at DESC)');
+      },
+      queries: {},
+      updates: {},
+    });
+    const open = await openService(seeded, sourceOf({}));
+    expect(open.db.all('SELECT * FROM late').map(Object.values)).to.deep.equal([
+      [2, 1],
+      [3, 0],
+    ]);
+  });
+
+  it('is refused beyond its limit, also inside an object or a list', () => {
+    const at = `2026-02-03T11:00:00.${'0'.repeat(LIMITS.datetimeLength - 20)}Z`;
+    const rows = {
+      'visits.at': { room: '', at, note: '' },
+      'trips.leg': { leg: { start: { at }, note: '' } },
+      'alarms.times': { times: [THIRD, at] },
+    };
+    for (const [column, row] of Object.entries(rows))
+      expect(() => force('put', { table: column.split('.')[0], row: { id: 9, ...row } })).to.throw(
+        `${column} has a datetime of more than 64 characters`,
+      );
+    const leg = { start: { at: at.replace('0Z', 'Z') }, note: at };
+    force('put', { table: 'trips', row: { id: 9, leg } });
+    expect(db.run('DELETE FROM trips WHERE id = 9')).to.equal(1);
+  });
 
   it('keeps its spelling, and each result keeps its name', () => {
     expect(

@@ -13,6 +13,7 @@ import type { ExactValue, StateDatabase } from '../../platform/ports/database.js
 import { show } from '../../base/text/phrases.js';
 import { comparingInstants, type DatetimeTable } from '../sql/datetimes.js';
 import { TABLE_FUNCTIONS, UNPORTABLE_FUNCTIONS, UNSETTLED_FUNCTIONS } from '../sql/functions.js';
+import { AS_TIME } from '../sql/instants/names.js';
 import { LiveRows } from './live-rows.js';
 import { quotedTextIn } from '../sql/mistakes.js';
 import { functionOf, type Instruction } from '../sql/program.js';
@@ -70,7 +71,7 @@ export function answerSql(
   const { written, wantsPlan } = soleStatementIn(sql, tables);
   const live = new LiveRows(visibleState, tables);
   const statement = live.restrict(
-    withHint(() => comparingInstants(db, written, [], datetimeTables), ownWording),
+    withHint(() => comparingInstants(db, written, [], datetimeTables).sql, ownWording),
   );
   const program: Instruction[] = [];
   withHint(
@@ -151,7 +152,7 @@ function tablesReadBy(
     if (
       UNSETTLED_FUNCTIONS.has(name) ||
       UNPORTABLE_FUNCTIONS.has(name) ||
-      name.startsWith('hearsay_')
+      (name.startsWith('hearsay_') && name !== AS_TIME)
     )
       throw invalid(`${name} is not available, because its result could differ between replicas`);
     if (opcode === 'VOpen' && !isTableFunction(db, step)) {

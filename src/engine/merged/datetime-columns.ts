@@ -1,6 +1,8 @@
 /** Names a table's datetimes in SQL. Their texts keep their spelling and zone, and compare by their instant. */
 
-import { BY_INSTANT, type DatetimeTable } from '../sql/datetimes.js';
+import type { DatetimeTable } from '../sql/datetimes.js';
+import { BY_INSTANT } from '../sql/instants/names.js';
+import type { Column } from './column.js';
 import type { TableDescription } from './description.js';
 
 export const datetimesOf = ({ columns }: TableDescription): string[] =>
@@ -8,15 +10,23 @@ export const datetimesOf = ({ columns }: TableDescription): string[] =>
 
 /** Omits the tables without a datetime. The columns `exact` are compared as text. */
 export const datetimeTablesOf = (
-  tables: Iterable<{ readonly description: TableDescription }>,
+  tables: Iterable<{
+    readonly name: string;
+    readonly key: readonly Column[];
+    readonly columns: readonly Column[];
+  }>,
   exact: readonly string[] = [],
 ): DatetimeTable[] =>
-  Array.from(tables, ({ description }) => ({
-    name: description.name,
-    columns: description.columns.map(({ name }) => name),
-    datetimes: datetimesOf(description).filter((name) => !exact.includes(name)),
-    parts: description.columns.flatMap(({ datetimeParts }) => datetimeParts),
-  })).filter(({ datetimes, parts }) => datetimes.length + parts.length > 0);
+  Array.from(tables, ({ name, key, columns }) => ({
+    name,
+    shapes: new Map(
+      [...key, ...columns].flatMap(({ name: column, datetimeShape }) =>
+        datetimeShape === null || exact.includes(column)
+          ? []
+          : [[column.toLowerCase(), datetimeShape] as const],
+      ),
+    ),
+  })).filter(({ shapes }) => shapes.size > 0);
 
 /** Returns what follows a column in SQL, so that it is compared rightly. */
 export const collationOf = (name: string, datetimes: readonly string[]): string =>

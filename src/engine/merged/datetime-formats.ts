@@ -1,14 +1,17 @@
-/** Reads from a column's zod schema whether it declares a datetime, and in which spellings. */
+/** Reads from a column's zod schema where it declares datetimes, and in which spellings. */
 
 import type { z } from 'zod';
+import { LIMITS } from '../../base/limits.js';
+import { datetimeFrom } from '../../base/text/datetime.js';
 import {
   type AnySchema,
   definitionOf,
+  EACH,
   partsOf,
   SAME,
   schemasIn,
 } from '../contract/schema-parts.js';
-import { ANY_PART } from '../sql/datetime-parts.js';
+import type { DatetimeShape } from '../sql/instants/values.js';
 
 /** Returns the formats of the stored value. `z.iso.datetime()` is its own check, and `z.string().datetime()` has one. */
 function formatsOf(
@@ -21,24 +24,90 @@ function formatsOf(
   const formats = [own, ...(own.checks ?? []).map((check) => check._zod.def)].filter(
     (rule): rule is z.core.$ZodISODateTimeDef => 'format' in rule && rule.format === 'datetime',
   );
-  const parts =
-    own.type === 'pipe'
-      ? [own.out]
-      : partsOf(schema).flatMap(([step, part]) => (step === SAME ? [part] : []));
-  return [...formats, ...parts.flatMap((part) => formatsOf(part, [...outer, schema]))];
+  return [...formats, ...innerOf(schema).flatMap((part) => formatsOf(part, [...outer, schema]))];
+}
+
+/** Returns the parts that validate the stored value itself. */
+function innerOf(schema: AnySchema): AnySchema[] {
+  const own = definitionOf(schema);
+  if (own.type === 'pipe') return [own.out];
+  return partsOf(schema).flatMap(([step, part]) => (step === SAME ? [part] : []));
 }
 
 export const declaresDatetime = (schema: AnySchema): boolean => formatsOf(schema).length > 0;
 
-/** Returns the names of the fields with a datetime, at any depth. ANY_PART stands for the items of a list, tuple or record. */
-export function datetimePartsOf(schema: AnySchema): string[] {
-  const names = [...schemasIn(schema).keys()].flatMap((parent) =>
-    partsOf(parent).flatMap(([step, part]) => {
-      if (step === SAME || !declaresDatetime(part)) return [];
-      return typeof step === 'string' && definitionOf(parent).type === 'object' ? step : ANY_PART;
-    }),
+/** Returns the schemas of which a stored value matches one. */
+function alternativesOf(schema: AnySchema, outer: readonly AnySchema[] = []): AnySchema[] {
+  if (outer.includes(schema)) return [];
+  const inner = innerOf(schema);
+  return inner.length === 0
+    ? [schema]
+    : inner.flatMap((part) => alternativesOf(part, [...outer, schema]));
+}
+
+/** Returns the values that a schema lists, or null if the schema allows further ones. */
+function listedBy(schema: AnySchema): readonly unknown[] | null {
+  const own = definitionOf(schema);
+  if (own.type === 'literal') return own.values;
+  if (own.type === 'enum') return Object.values(own.entries);
+  return own.type === 'null' || own.type === 'undefined' ? [] : null;
+}
+
+const isDate = (schema: AnySchema): boolean =>
+  Reflect.get(definitionOf(schema), 'format') === 'date';
+
+/** Describes a value that matches one of `schemas`, or is one of `defaults`. Returns null if it holds no datetime. */
+export function datetimeShapeOf(
+  schemas: readonly AnySchema[],
+  defaults: readonly unknown[] = [],
+): DatetimeShape | null {
+  if (!schemas.some((schema) => [...schemasIn(schema).keys()].some(declaresDatetime))) return null;
+  const alternatives = schemas.flatMap((schema) => alternativesOf(schema));
+  const lists = alternatives
+    .filter((each) => !declaresDatetime(each) && !isDate(each))
+    .map(listedBy);
+  const others = [...lists.flat(), ...defaults].filter(
+    (value) => value !== null && value !== undefined,
   );
-  return [...new Set(names)];
+  const texts = others.filter((value) => typeof value === 'string');
+  const isListed = !lists.includes(null) && texts.length === others.length;
+  const otherTexts = isListed ? [...new Set(texts)] : null;
+  const parts = new Map<string | null, DatetimeShape | null>();
+  const named = new Set(alternatives.flatMap(partsOf).map(([step]) => step));
+  const isDatetime = alternatives.some(declaresDatetime);
+  return {
+    datetime: isDatetime ? { otherTexts } : null,
+    isStoredSpelling: isDatetime && !alternatives.some(isDate),
+    partAt(given) {
+      const step = given === null || named.has(given) ? given : UNNAMED;
+      if (!parts.has(step))
+        parts.set(step, datetimeShapeOf(alternatives.flatMap((each) => partsAt(each, step))));
+      return parts.get(step) ?? null;
+    },
+  };
+}
+
+/** Stands for each step that no schema names. */
+const UNNAMED = '\0';
+
+function partsAt(schema: AnySchema, step: string | null): AnySchema[] {
+  const all = partsOf(schema);
+  const own = all.filter(([name]) => step === null || name === step);
+  return (own.length > 0 ? own : all.filter(([name]) => name === EACH)).map(([, part]) => part);
+}
+
+/** Whether a value is or holds a datetime beyond the limit. */
+export function hasLongDatetime(shape: DatetimeShape | null, value: unknown): boolean {
+  if (shape === null) return false;
+  if (typeof value === 'string')
+    return (
+      shape.datetime !== null &&
+      value.length > LIMITS.datetimeLength &&
+      datetimeFrom(value) !== null
+    );
+  return Object.entries(Object(value) as object).some(([step, part]) =>
+    hasLongDatetime(shape.partAt(step), part),
+  );
 }
 
 /** A write finds its row by the key's text, so two spellings of one instant would be two rows. */

@@ -1,4 +1,4 @@
-/** Finds the missing row that an update with `logs: 'call'` would edit, or the forced table that it would write (rules N9, N11). Also finds a refusal that it would drop, a mistake in its SQL, a misread row, and a counter that could wrap. */
+/** Finds the missing row that an update with `logs: 'call'` would edit, or the forced table that it would write (rules N9, N11). Also finds a refusal that it would drop, a mistake in its SQL, a misread row, a datetime that is too long, and a counter that could wrap. */
 
 import { assert } from '../../base/assert.js';
 import type { Database, StateDatabase } from '../../platform/ports/database.js';
@@ -36,6 +36,7 @@ export function missingInCall(db: StateDatabase, call: CheckedCall): string | nu
     parentRemovalIn(call.operation, writes) ??
     missingIn(db, writes, needsIn(writes)) ??
     missingParentIn(db, writes) ??
+    longDatetimeIn(writes) ??
     overflowIn(db, writes);
   onStage(tables.size === 0 ? 'optional' : 'required');
   const [foreseen, needsTrial] = lend('apply-causal', (lent) => {
@@ -69,4 +70,16 @@ function parentRemovalIn(operation: string, writes: readonly MergedWrite[]): str
   );
   if (removal === undefined) return null;
   return `other rows refer to ${removal.table.name}, so a logged call cannot remove its rows: remove \`logs: 'call'\` from ${operation}`;
+}
+
+function longDatetimeIn(writes: readonly MergedWrite[]): string | null {
+  for (const write of writes) {
+    const changes = new Map(write.method === 'patch' ? write.changes : []);
+    for (const [at, column] of write.table.columns.entries()) {
+      const value = 'values' in write ? write.values[at] : changes.get(column.name);
+      const why = column.whyTooLong(value ?? null);
+      if (why !== undefined) return why;
+    }
+  }
+  return null;
 }

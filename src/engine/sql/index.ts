@@ -1,6 +1,6 @@
 /** The door to reading SQL. */
 
-export { INSTANT } from './datetimes.js';
+export { INSTANT } from './instants/names.js';
 export { DATE_FUNCTIONS, UNPORTABLE_FUNCTIONS } from './functions.js';
 export {
   misnumberedParameterIn,

@@ -12,9 +12,12 @@ const FRAMES = ['rows', 'range', 'groups'];
 const AGGREGATE = /^(?:count|sum|total|avg|min|max|group_concat|string_agg|jsonb?_group_\w+)$/;
 
 export function clauseOf(select: Term, keyword: string): Term {
-  // IS DISTINCT FROM is an operator.
+  // IS DISTINCT FROM is an operator, and a column may have the name `window`.
   const words = select.map(({ word }, at) =>
-    word === 'from' && select[at - 1]?.word === 'distinct' ? '' : word,
+    (word === 'from' && select[at - 1]?.word === 'distinct') ||
+    (word === 'window' && (select[at + 2]?.word !== 'as' || select[at + 3]?.word !== '('))
+      ? ''
+      : word,
   );
   const start = words.indexOf(keyword);
   const end = words.findIndex((word, at) => at > start && CLAUSES.includes(word));

@@ -4,7 +4,7 @@
  */
 
 import type { Database, SqlValue } from '../../platform/ports/database.js';
-import { INSTANT } from './datetimes.js';
+import { INSTANT } from './instants/names.js';
 import {
   armsOf,
   compoundOf,

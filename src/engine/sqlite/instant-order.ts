@@ -6,6 +6,8 @@
  * A sort makes millions of comparisons, so this code works on bytes, and allocates nothing.
  */
 
+import { daysOf } from '../../base/text/datetime.js';
+
 const ZERO = 0x30;
 const PLUS = 0x2b;
 const MINUS = 0x2d;
@@ -19,12 +21,6 @@ const Z = 0x5a;
 const NO_PAIR = -100_000;
 const MINUTE_LENGTH = 'YYYY-MM-DDTHH:MM'.length;
 const DAY_MINUTES = 24 * 60;
-const MONTH_DAYS = [31, 28, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31];
-
-const daysOf = (year: number, month: number): number =>
-  month === 2 && year % 4 === 0 && (year % 100 !== 0 || year % 400 === 0)
-    ? 29
-    : (MONTH_DAYS[month - 1] ?? 0);
 
 /** Returns the number of two digits, or NO_PAIR if that number is above `most`. */
 function pairAt(bytes: Uint8Array, at: number, most = 99): number {
@@ -44,11 +40,13 @@ class SortKey {
   start = 0;
   end = 0;
 
-  read(bytes: Uint8Array, start: number, end: number): void {
-    if (this.#readDatetime(bytes, start, end)) return;
+  /** Returns whether the text is a datetime. */
+  read(bytes: Uint8Array, start: number, end: number): boolean {
+    if (this.#readDatetime(bytes, start, end)) return true;
     this.headLength = 0;
     this.start = start;
     this.end = end;
+    return false;
   }
 
   get length(): number {
@@ -117,6 +115,10 @@ class SortKey {
 
 const first = new SortKey();
 const second = new SortKey();
+
+/** Whether `compareInstants` reads a range of `bytes` as a datetime. */
+export const isStoredSpelling = (bytes: Uint8Array, at: number, length: number): boolean =>
+  first.read(bytes, at, at + length);
 
 /** Whether the sort key begins with the text's own minute, be it a datetime or not. */
 const beginsInUtc = (bytes: Uint8Array, at: number, length: number): boolean =>

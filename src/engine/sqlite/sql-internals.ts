@@ -111,7 +111,7 @@ function positionOf(sought: Uint8Array, heap: Uint8Array, from: number): number 
   }
 }
 
-function wordAt(heap: Uint8Array, at: number): number {
+export function wordAt(heap: Uint8Array, at: number): number {
   let word = 0;
   for (let index = 3; index >= 0; index--) word = word * 256 + (heap[at + index] as number);
   return word;

@@ -169,7 +169,7 @@ describe('a merged table', () => {
       'must be a zod schema': withTasks({ key: { id: 'text' } }),
       'repeats a name': withColumns({ likes: z.int() }),
       'use z.iso.date()': withColumns({ due: z.date() }),
-      'would differ between replicas': withColumns({ rank: z.number().default(Math.random) }),
+      'would differ between replicas': withColumns({ rank: z.string().default(randomUUID) }),
       'cannot name a table or column': withColumns({ 'a"b': z.int() }),
       'unknown column "titel"': withTasks({ indexes: [['titel']] }),
       'is reserved': { tables: { hearsay_writes: NOTES } },
@@ -182,12 +182,11 @@ describe('a merged table', () => {
 
   it('refuses a default that another process would compute differently', () => {
     for (const column of [
-      z.int().default(Date.now),
       z.int().default(Date.now()),
       z.string().default(() => randomUUID()),
       z.string().catch(() => randomUUID()),
-      z.array(z.object({ rank: z.number().default(Math.random) })),
-      z.object({ at: z.int().default(Date.now) }),
+      z.array(z.object({ id: z.string().default(randomUUID) })),
+      z.object({ at: z.number().default(() => performance.now()) }),
     ]) {
       expect(() => tasksService(withColumns({ column }))).to.throw('write () => Date.now()');
     }
@@ -211,6 +210,30 @@ describe('a merged table', () => {
     }
     expect(rows[0]).to.include({ year: 2001, meta: `{"atMs":${timeMs}}` });
     expect(rows[1]).to.deep.equal(rows[0]);
+  });
+
+  it('computes a default from the write time, whichever clock it reads', async () => {
+    const { now } = Date;
+    const years = new Intl.DateTimeFormat('en', { year: 'numeric', timeZone: 'UTC' });
+    const columns = {
+      instant: z.iso.datetime().default(() => Temporal.Now.instant().toString()),
+      day: z.iso.date().default(() => Temporal.Now.plainDateISO('UTC').toString()),
+      year: z.string().default(() => years.format()),
+      part: z.string().default(() => years.formatToParts()[0]?.value ?? ''),
+      ms: z.int().default(Date.now),
+      hours: z.int().default(() => Math.floor(now() / 3_600_000)),
+    };
+    const ms = Date.UTC(2001, 5);
+    const open = await openService(atWriteTime(tasksService(withColumns(columns))));
+    open.update('write', { writes: [PUT] }, '', stampTextFrom(ms));
+    expect(open.db.get('SELECT * FROM tasks')).to.include({
+      instant: '2001-06-01T00:00:00Z',
+      day: '2001-06-01',
+      year: '2001',
+      part: '2001',
+      ms,
+      hours: ms / 3_600_000,
+    });
   });
 
   it('opens a table in which an earlier build stored one reading of a computed default', async () => {

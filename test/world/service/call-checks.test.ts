@@ -7,6 +7,7 @@ import type { Client } from '../../../src/client/api.js';
 import { defineService, type HearsayError, refuse } from '../../../src/index.js';
 import { withKysely } from '../../../src/kysely.js';
 import type { Database } from '../../../src/platform/ports/database.js';
+import { openService } from '../../engine/support.js';
 import { startWorld, type World } from '../world.js';
 
 const { schema, kysely, all } = withKysely({
@@ -161,6 +162,41 @@ for (const [title, service] of [
       expect(await runs()).to.deep.equal(['7']);
     });
   });
+
+describe('a logged call with a datetime beyond the limit', () => {
+  const row = z.object({ id: z.int(), at: z.iso.datetime() });
+  const call = { ordering: 'causal', logs: 'call', args: row } as const;
+  const service = defineService({
+    name: 'visits',
+    tables: { visits: { key: { id: z.int() }, columns: { at: row.shape.at } } },
+    queries: {},
+    updates: {
+      put: { ...call, apply: (db, visit) => db.put('visits', visit) },
+      move: { ...call, apply: (db, { id, at }) => db.patch('visits', { id }, { at }) },
+    },
+  });
+  const long = { id: 1, at: `2026-02-03T11:00:00.${'1'.repeat(100_000)}Z` };
+
+  it('is refused', async () => {
+    const world = await startWorld({ service, frontends: 1 });
+    try {
+      const client = await world.client([], { user: 'ann' });
+      await world.until(client.update('put', { id: 1, at: '2026-02-03T11:00:00Z' }));
+      for (const name of ['put', 'move'])
+        expect(await world.until(client.update(name, long).catch(String))).to.include(
+          'visits.at has a datetime of more than 64 characters',
+        );
+    } finally {
+      await world.close();
+    }
+  });
+
+  it('replays if an earlier release has logged it', async () => {
+    const open = await openService(service);
+    open.update('put', long, 'ann');
+    expect(open.db.get('SELECT * FROM visits')).to.deep.equal(long);
+  });
+});
 
 describe('the apply of a logged call', () => {
   it('needs no check if it only writes, or returns its refusal', () => {

@@ -1,7 +1,7 @@
 /** Describes how SQLite stores tables and indexes, so that a program's cursors and fields get the names of columns. */
 
 import { canNameRange } from '../../../base/rows/range-names.js';
-import { INSTANT } from '../../sql/datetimes.js';
+import { INSTANT } from '../../sql/instants/names.js';
 import { piecesOf } from '../../sql/syntax.js';
 import type { SideReader } from './side-reader.js';
 
