@@ -211,7 +211,7 @@ export const BRANCH_MUTANTS: readonly Mutant[] = [
             pretending(state.self, { branch: undefined }, () => real(state, ...times)),
       }),
     ],
-    test: { file: CLOCKS, title: 'years behind and its link' },
+    test: { file: CLOCKS, title: 'continues from its data while its link is down' },
   },
   {
     id: 'branch-gets-raw-clock',

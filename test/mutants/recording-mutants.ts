@@ -77,6 +77,22 @@ export const RECORDING_MUTANTS: readonly Mutant[] = [
     test: RELEASES,
   },
   {
+    id: 'call-of-recorded-update-stays-in-log',
+    rule: 'N5',
+    about: 'a replica saves no snapshot after the call of an update that its build records',
+    wrappers: [
+      wrap<typeof recordCall>(
+        'src/engine/execution/record-call.ts',
+        { isRecordedBy: () => () => false },
+        'src/engine/execution/update-runner.ts',
+      ),
+    ],
+    test: {
+      file: 'test/world/releases/changed-ordering.test.ts',
+      title: 'lets no later build replay such a call',
+    },
+  },
+  {
     id: 'trials-ignore-each-other',
     rule: 'N6',
     about: 'the primary tries each update of a group without the earlier updates',

@@ -9,7 +9,7 @@ import { startWorld, type World } from '../world.js';
 
 type Kind = 'causal' | 'forced' | 'call';
 
-const stock = (kind: Kind, version = 1): Service =>
+const stock = (kind: Kind, version = 1, count = 1): Service =>
   defineService({
     ...{ name: 'stock', version, migrations: version === 2 ? { 2: '' } : {} },
     tables: { stock: { key: { item: z.string() }, counters: ['count'] } },
@@ -21,7 +21,7 @@ const stock = (kind: Kind, version = 1): Service =>
         args: z.object({ item: z.string() }),
         apply(db, { item }) {
           db.ensure('stock', { item });
-          db.add('stock', { item }, { count: 1 });
+          db.add('stock', { item }, { count });
           return null;
         },
       },
@@ -128,5 +128,18 @@ describe('a release that changes the ordering of an update', function () {
       expect(await send('fe-1', await prepare('fe-1'))).to.equal('done');
     }
     await expectTea(3);
+  });
+
+  it('lets no later build replay such a call after a crash', async () => {
+    world = await startWorld({ service: stock('call'), replicas: 3, frontends: 1 });
+    await release(stock('causal', 2), ...MEMBERS);
+    expect(await send('fe-1', await prepare('fe-1'))).to.equal('done');
+    await expectTea(1);
+    for (const host of world.replicas) {
+      await world.until(host.crash());
+      host.service = stock('causal', 2, 12);
+      await world.until(host.start());
+    }
+    await expectTea(1);
   });
 });
