@@ -4,8 +4,16 @@ import type { Name } from '../base/ids.js';
 import { firstOf, type Inspection, lacking, type Obstacle, summarise } from '../base/inspection.js';
 import { LIMITS } from '../base/limits.js';
 import type { FurtherPast } from '../log/causal-queue.js';
-import { aligned, byName, type RecordRow, type RequestRow, rowOf } from '../log/inspected-rows.js';
+import {
+  aligned,
+  byName,
+  finishedStarts,
+  type RecordRow,
+  type RequestRow,
+  rowOf,
+} from '../log/inspected-rows.js';
 import type { LogRecord } from '../log/record.js';
+import { VectorTimestamp } from '../timestamp/vector-timestamp.js';
 import { holdingOf } from './gossip/branches/dropped-origins.js';
 import { holdersOf, releasedUpdates } from './gossip/compaction.js';
 import { omittedPast } from './gossip/membership/closed-origins.js';
@@ -31,11 +39,29 @@ export function inspect(state: ReplicaState): Inspection {
   return aligned(findings, { running, dropped, holdingOf: (report) => holdingOf(state, report) });
 }
 
+/**
+ * Adds the dropped origins that `prev` omits (rule D9). Only the log shows their order, so an origin counts if all its
+ * records precede `position`.
+ */
+function withDropped(
+  { membership, log }: ReplicaState,
+  prev: VectorTimestamp,
+  position = log.length,
+): VectorTimestamp {
+  const omitted = finishedStarts(membership.dropped).filter(
+    ([origin, final]) =>
+      final > 0 &&
+      prev.get(origin) === 0 &&
+      log.countBefore(origin, position) === log.countBefore(origin, log.length),
+  );
+  return prev.merge(VectorTimestamp.of(omitted));
+}
+
 function* requests(state: ReplicaState): Generator<RequestRow> {
   const needs = (request: Parameters<typeof formsOf>[1]): Pick<RequestRow, 'prev' | 'obstacle'> => {
     const forms = formsOf({ state }, request);
     const missing = forms.map((form) => form.missingFrom(state.value));
-    return { prev: forms[0], obstacle: lacking(missing, 'forced-log') };
+    return { prev: withDropped(state, forms[0]), obstacle: lacking(missing, 'forced-log') };
   };
   for (const [ticket] of state.waitingById.values()) {
     const request = ticket?.waiting.request;
@@ -76,14 +102,16 @@ function newestRecords(state: ReplicaState): RecordRow[] {
   return Array.from({ length }, (_, age) => {
     const position = log.length - 1 - age;
     const record = log.at(position);
-    const isSecond = log.heldAt(position).positions[0] !== position;
-    if (position < released) return rowOf(record, 'discardable', null, isSecond);
+    const [first] = log.heldAt(position).positions;
+    const isSecond = first !== position;
+    const shown = { ...record, prev: withDropped(state, record.prev, first) };
+    if (position < released) return rowOf(shown, 'discardable', null, isSecond);
     if (record.seq <= value.get(record.origin))
-      return rowOf(record, 'executed', whyKept(position), isSecond);
+      return rowOf(shown, 'executed', whyKept(position), isSecond);
     // A local record enters the queue once it is durable. A stable record stays there only for a search of the backlog.
     const obstacle: Obstacle = unexecuted.has(record.origin, record.seq)
       ? lacking([unexecuted.missingBefore(record, omitted)], 'backlog')
       : { kind: 'disk' };
-    return rowOf(record, 'waits', obstacle, isSecond);
+    return rowOf(shown, 'waits', obstacle, isSecond);
   });
 }

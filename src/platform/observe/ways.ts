@@ -1,6 +1,7 @@
 /**
  * Reconstructs each update's way through the cluster from the events of all processes. Update B depends on update
- * A if B's `prev` covers a record of A (rule A4). Updates without a dependency either way are concurrent.
+ * A if B's `prev` covers a record of A (rule A4), or if that record's origin had left the timestamps before B began
+ * (rule D9). Updates without a dependency either way are concurrent.
  */
 
 import type { TraceEvent } from '../../wire/messages.js';
@@ -49,6 +50,8 @@ export function operationOf(event: TraceEvent): string | null {
 
 export class Ways {
   readonly #ways = new Map<string, Way>();
+  /** When each origin left the timestamps, oldest first. */
+  readonly #droppedAtMs = new Map<string, number>();
   #known = 0;
 
   get size(): number {
@@ -68,6 +71,7 @@ export class Ways {
   add(logged: TraceEvent): void {
     const { event, id = '', host, at: atMs, before = {}, after = {} } = logged;
     const operation = operationOf(logged);
+    if (event === 'members changed') this.#noteDrops(logged);
     if (operation === null) return;
     const [subject = '', , outcome] = event.split(' ');
     const way = this.#of(id, operation, atMs);
@@ -83,7 +87,9 @@ export class Ways {
     } else if (subject === 'executed') {
       note(way.executed, { host, atMs });
     }
-    if (subject === 'accepted' || subject === 'executed') {
+    // A killed replica takes its events with it. The front end's reply then still names a record.
+    const isReply = outcome === 'done' && way.records.size === 0;
+    if (subject === 'accepted' || subject === 'executed' || isReply) {
       const own = movedEntry(before, after);
       if (own !== null) way.records.set(...own);
     }
@@ -91,13 +97,26 @@ export class Ways {
 
   /** Returns the ids of the update's known dependencies. */
   pastOf(id: string): ReadonlySet<string> {
-    const found = new Set<string>();
     const way = this.#ways.get(id);
-    if (way === undefined) return found;
-    for (const other of this.#ways.values()) {
-      if (other !== way && covers(way.pasts, other.records)) found.add(other.id);
+    if (way === undefined) return new Set();
+    const others = [...this.#ways.values()].filter((other) => other !== way);
+    const isDropped = (origin: string): boolean =>
+      (this.#droppedAtMs.get(origin) ?? Infinity) <= way.beganMs;
+    const implied = new Set(others.filter(({ records }) => [...records.keys()].some(isDropped)));
+    const past = merged([way, ...implied].flatMap(({ pasts }) => pasts));
+    const found = others.filter((other) => implied.has(other) || covers(past, other.records));
+    return new Set(found.map((other) => other.id));
+  }
+
+  /** Each replica reports a drop, and repeats that report after a restart. */
+  #noteDrops({ at: atMs, detail = '' }: TraceEvent): void {
+    const [, origins] = /^timestamps lose (.+)/.exec(detail) ?? [];
+    for (const origin of origins?.split(' ') ?? [])
+      this.#droppedAtMs.set(origin, Math.min(atMs, this.#droppedAtMs.get(origin) ?? atMs));
+    for (const oldest of this.#droppedAtMs.keys()) {
+      if (this.#droppedAtMs.size <= WAYS_MAX) return;
+      this.#droppedAtMs.delete(oldest);
     }
-    return found;
   }
 
   #of(id: string, operation: string, beganMs: number): Way {
@@ -127,8 +146,17 @@ function movedEntry(before: PlainTimestamp, after: PlainTimestamp): [string, num
   return moved.length === 1 ? (moved[0] ?? null) : null;
 }
 
-const covers = (pasts: readonly PlainTimestamp[], records: ReadonlyMap<string, number>): boolean =>
-  pasts.some((past) => [...records].some(([origin, seq]) => (past[origin] ?? 0) >= seq));
+type Counts = ReadonlyMap<string, number>;
+
+function merged(timestamps: readonly PlainTimestamp[]): Counts {
+  const counts = new Map<string, number>();
+  for (const [origin, count] of timestamps.flatMap((each) => Object.entries(each)))
+    counts.set(origin, Math.max(count, counts.get(origin) ?? 0));
+  return counts;
+}
+
+const covers = (past: Counts, records: Counts): boolean =>
+  [...records].some(([origin, seq]) => (past.get(origin) ?? 0) >= seq);
 
 /** Dependencies listed by name. The rest are only counted. */
 const PAST_SHOWN = 5;

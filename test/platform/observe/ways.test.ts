@@ -74,6 +74,23 @@ describe('the way of an update', () => {
     expect([...ways.pastOf('first:1')]).to.deep.equal([]);
   });
 
+  it('has the updates of an origin that had left the timestamps, and their dependencies', () => {
+    const C = 'rm-3.cc~1';
+    const later = (events: readonly TraceEvent[]) =>
+      events.map((each) => ({ ...each, at: each.at + 100 }));
+    add([
+      ...taken('cause:1', C, 1, {}),
+      ...taken('old:1', A, 1, { [C]: 1 }),
+      ...taken('early:1', B, 1, {}),
+    ]);
+    add(later(taken('late:1', B, 2, {})));
+    // A restarted replica repeats the report.
+    for (const at of [50, 500])
+      add([{ at, host: 'rm-2', event: 'members changed', detail: `timestamps lose ${A}` }]);
+    expect([...ways.pastOf('late:1')]).to.deep.equal(['cause:1', 'old:1']);
+    expect([...ways.pastOf('early:1')]).to.deep.equal([]);
+  });
+
   it('leaves queries and gossip out, and forgets the oldest', () => {
     ways.add({ at: 1, host: 'fe-1', event: 'query get', id: '17', to: 'rm-1' });
     ways.add({ at: 1, host: 'rm-1', event: 'gossip sent', id: 'rm-1.h:3', to: 'rm-2' });
