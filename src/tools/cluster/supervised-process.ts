@@ -85,6 +85,8 @@ export class SupervisedProcess {
   hasListened = false;
   /** Whether the child exited with status 0 after `stop`. A replica has then saved a snapshot. */
   hasStoppedCleanly = false;
+  /** Whether the child has ended, and no later child has become ready. */
+  hasEnded = false;
   readonly #init: SupervisedInit;
   readonly #components: SupervisorComponents;
   #process: Child | null = null;
@@ -272,6 +274,7 @@ export class SupervisedProcess {
     void checkReadiness(this.#init.spec).then((waitsFor) => {
       if (asked === null || this.#process !== asked || this.#stopped !== null) return;
       if (waitsFor === null) {
+        this.hasEnded = false;
         this.#init.onReady(this.#init.spec, asked.pid);
       } else {
         this.#waitsFor = waitsFor;
@@ -293,6 +296,7 @@ export class SupervisedProcess {
   #onEnd(ending: Ending): void {
     const pid = this.#process?.pid;
     this.#process = null;
+    this.hasEnded = true;
     this.#timer?.cancel();
     this.#onPosition(null);
     this.#inspections.failAll('the process has ended');

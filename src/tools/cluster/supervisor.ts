@@ -266,7 +266,9 @@ export class ProcessSupervisor implements Runner {
     );
     const branches = addresses.length === 0 ? {} : { branches: Object.fromEntries(addresses) };
     const disturbed = { held: Object.fromEntries(held), silent, cutOff, ...regions, ...branches };
-    const starting = this.#adding === null ? this.notReady : [this.#adding];
+    const added = this.#adding === null ? this.notReady : [this.#adding];
+    const restarting = this.#processes.filter((each) => each.hasEnded && each.held === null);
+    const starting = [...new Set([...added, ...restarting.map((each) => each.name)])];
     const growth = { processes: this.names, starting, freeNames: this.#freeNames };
     return { kind: 'controlled', id, problem, disturbed: { ...disturbed, ...growth } };
   }
