@@ -54,5 +54,6 @@ export function copyPages() {
     else if (file.endsWith('.md')) write(pageOf(file), read(file).replace(CODE_OR_LINK, relink));
     else write(pageOf(file), listingOf(file));
   }
-  write('public/playground.html', read('dist/src/page/files/playground.html'));
+  const playground = read('dist/src/page/files/playground.html');
+  write('public/playground.html', playground.replace('<body>', '<body data-home="Manual">'));
 }

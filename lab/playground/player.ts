@@ -115,10 +115,15 @@ export class Player {
     this.#show(startOfExercise(exercise, this.#drawVariant()));
   }
 
-  /** Discards the student's actions. An answer stays. */
+  /** Discards the student's actions and answer. */
   reset(): void {
     this.problem = null;
-    this.#show({ ...this.address, plan: { ...this.timeline.plan, actions: [] }, step: 0 });
+    this.#show({
+      ...this.address,
+      plan: { ...this.timeline.plan, actions: [] },
+      step: 0,
+      answer: null,
+    });
   }
 
   goTo(index: number): void {

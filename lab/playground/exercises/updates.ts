@@ -66,7 +66,7 @@ const copies: Exercise = {
       end: {
         when: calm,
         lesson:
-          'A front end sends an update to two of the running replicas that it reaches, and never to three. If it reaches only one, that copy is enough. Later gossip does not count.',
+          'A front end sends an update to two of the running replicas that it reaches. It asks a third only if one of the two is slow. If it reaches only one, that copy is enough. Later gossip does not count.',
       },
       task: {
         kind: 'prediction',

@@ -77,7 +77,7 @@ const RULES = {
   single:
     'A front end passes each request on to the replicas that it reaches. Here it has only one.',
   copies:
-    'A front end sends an update to two replicas, and replies when both have it on disk. If it gets no second copy, it replies with one.',
+    'A front end sends an update to two replicas, and replies when both have it on disk. If one is slow, it asks a third. If it gets no second copy, it replies with one.',
   asks: 'A front end sends a query to two replicas, if it reaches two. Every answer covers the client’s prev, so one answer is enough.',
   prev: 'A client’s timestamp counts the records that it has seen from each replica. Each request carries this timestamp as prev.',
   queued:

@@ -9,6 +9,9 @@ import type { Controlled } from './props.js';
 /** The names of the exercises that the student has solved. */
 type Props = Controlled & { readonly solved: ReadonlySet<string> };
 
+/** A front end and the manual's site serve the playground beside their first page. A saved copy stands alone. */
+const IS_SERVED = location.protocol !== 'file:' && /\/playground(\.html)?$/.test(location.pathname);
+
 export function ControlsView({ player, change, solved }: Props) {
   const { stops, index, isPlaying, showsHeartbeats, posed, awaitsAnswer, situation } = player;
   const position = stops.indexOf(index);
@@ -74,7 +77,7 @@ export function ControlsView({ player, change, solved }: Props) {
           Heartbeats
         </label>
       )}
-      {isInteractive && button('Reset', 'Undo your actions', () => player.reset())}
+      {isInteractive && button('Reset', 'Undo your actions and your answer', () => player.reset())}
       {posed === null && firstExercise !== undefined && (
         <button type="button" onClick={() => change(() => player.beginExercise(firstExercise))}>
           Exercises
@@ -83,6 +86,7 @@ export function ControlsView({ player, change, solved }: Props) {
       <button type="button" onClick={openGuide}>
         Help
       </button>
+      {IS_SERVED && <a href="./">{document.body.dataset['home'] ?? 'Demo'}</a>}
     </header>
   );
 }

@@ -33,7 +33,9 @@ export function TaskView({ player, change, posed: { exercise, situation, task },
       <p class="prompt">
         <Prose text={situation.prompt} />
       </p>
-      {task.kind === 'prediction' && <AnswerForm task={task} answer={player.answer} give={give} />}
+      {task.kind === 'prediction' && (
+        <AnswerForm key={player.answer === null} task={task} answer={player.answer} give={give} />
+      )}
       <p class="verdict" role="status" tabIndex={-1} ref={status}>
         <b>
           <Prose text={heading} />

@@ -2,19 +2,21 @@
 
 import type { OperationDescription } from '../../base/operation-description.js';
 import type { Row } from './cells.js';
-import { literalOf, quoted, selectionOf, type TableLayout } from './table-statements.js';
+import type { TableLayout } from './table-statements.js';
 
 export interface ChosenRow {
   readonly values: Row;
-  /** Absent for a row of an answer, whose key is unknown. */
+  /** Absent for a row of an answer or a join, whose key is unknown. */
   readonly table?: TableLayout;
   /** All tables of the service. */
   readonly tables?: readonly TableLayout[];
+  /** Repeats the query or the statement that has returned the row. */
+  readonly readResult?: (signal?: AbortSignal) => Promise<readonly Row[]>;
 }
 
 const plainName = (name: string): string => name.replaceAll('_', '').toLowerCase();
 
-const isAmong = (name: string, names: readonly string[]): boolean =>
+export const isAmong = (name: string, names: readonly string[]): boolean =>
   names.some((each) => plainName(each) === plainName(name));
 
 const argumentNames = (operation: OperationDescription): string[] =>
@@ -103,16 +105,4 @@ export function updateFor(
     .sort((one, other) => fitOf(other, columns) - fitOf(one, columns));
   if (best === undefined) return null;
   return second !== undefined && fitOf(second, columns) === fitOf(best, columns) ? null : best.name;
-}
-
-/** Returns the statement that reads a row again, or null if its key is unknown. */
-export function rereadingOf({ values, table }: ChosenRow): string | null {
-  const key = table?.key.map((column) => [column, values[column]] as const) ?? [];
-  const conditions = key.flatMap(([column, value]) => {
-    const cell = typeof value === 'boolean' ? Number(value) : value;
-    const isPlain = typeof cell === 'string' || typeof cell === 'number';
-    return isPlain ? [`${quoted(column)} = ${literalOf(cell)}`] : [];
-  });
-  if (table === undefined || key.length === 0 || conditions.length < key.length) return null;
-  return selectionOf(table, [], null, conditions);
 }

@@ -18,7 +18,7 @@ export interface Filter {
   /** Null for any column. */
   readonly column: string | null;
   readonly test: (typeof TESTS)[number];
-  /** Empty for all rows. */
+  /** Empty for all rows. In a comparison, single quotes mark a text, as they do in a cell: `'NULL'`. */
   readonly text: string;
 }
 
@@ -29,9 +29,10 @@ export interface Sorting {
 
 export const quoted = (name: string): string => `"${name.replaceAll('"', '""')}"`;
 
+const inQuotes = (text: string): string => `'${text.replaceAll("'", "''")}'`;
+
 export function literalOf(cell: SqlCell): string {
-  if (typeof cell === 'string')
-    return `'${cell.replaceAll("'", "''").replaceAll('\0', "' || char(0) || '")}'`;
+  if (typeof cell === 'string') return inQuotes(cell).replaceAll('\0', "' || char(0) || '");
   if (cell === null || typeof cell === 'number') return String(cell);
   if ('blob' in cell) return `x'${cell.blob}'`;
   return 'integer' in cell ? cell.integer : cell.real.replace('Infinity', '9e999');
@@ -64,9 +65,14 @@ export function linkFrom({ references }: TableLayout, row: Row, column: string):
   const values =
     reference?.columns.map((name) => (row[name] ?? null) as string | number | boolean | null) ?? [];
   if (reference === undefined || values.includes(null)) return undefined;
-  const filters = reference.key.map(
-    (name, at): Filter => ({ column: name, test: '=', text: String(values[at]) }),
-  );
+  const filters = reference.key.map((name, at): Filter => {
+    const value = values[at];
+    return {
+      column: name,
+      test: '=',
+      text: typeof value === 'string' ? inQuotes(value) : String(value),
+    };
+  });
   return { table: reference.parent, filters };
 }
 
@@ -94,7 +100,7 @@ export function selectionOf(
   const all = [...conditions];
   for (const filter of filters.filter(({ text }) => text !== '')) {
     const tests = columns.flatMap((column, at) =>
-      column === (filter.column ?? column) ? testsOf(quoted(column), types[at], filter) : [],
+      column === (filter.column ?? column) ? testsOf(quoted(column), types[at] ?? '', filter) : [],
     );
     if (tests.length > 0) all.push(`(${tests.join(' OR ')})`);
   }
@@ -107,20 +113,49 @@ export function selectionOf(
 
 const OPERATORS = { contains: 'IS', '=': 'IS', '≠': 'IS NOT', '<': '<', '>': '>' } as const;
 
+/** Returns 0 for false, 1 for true, and otherwise -1. */
+const truthOf = (text: string): number => ['false', 'true'].indexOf(text.trim().toLowerCase());
+
+/** A table in SQL also declares its booleans as integers. */
+const isInteger = (type: string): boolean => type.includes('int');
+
+const NUMBER_TYPE = /int|real|floa|doub|num|dec|counter/;
+const TEXT_TYPE = /char|clob|text/;
+const NUMBER = /^\s*[-+]?(\d+\.?\d*|\.\d+)(e[-+]?\d+)?\s*$/i;
+const QUOTED_TEXT = /^'((?:[^']|'')*)'$/;
+
+/** Explains a comparison that SQLite would answer with no row or with all rows, whatever they hold. */
+export function whyNotComparable({ columns, types }: TableLayout, filter: Filter): string | null {
+  const { column, test, text } = filter;
+  if (test === 'contains' || text === '') return null;
+  if (text === 'NULL') return test === '<' || test === '>' ? 'Compare with NULL by = or ≠.' : null;
+  const type = types[columns.indexOf(column ?? '')] ?? '';
+  const isTruth = truthOf(text) >= 0;
+  if (NUMBER.test(QUOTED_TEXT.exec(text)?.[1] ?? text)) return null;
+  if (type === 'boolean') return isTruth ? null : `${column} is true or false.`;
+  if (!NUMBER_TYPE.test(type) || (isTruth && isInteger(type))) return null;
+  return `${column} holds numbers, and ${text} is none. Write a number like 1234.5, with a point and without a unit.`;
+}
+
 /** Returns alternative conditions. */
-function testsOf(column: string, type: string | undefined, filter: Filter): string[] {
+function testsOf(column: string, type: string, filter: Filter): string[] {
   const { test, text } = filter;
-  const truth = ['false', 'true'].indexOf(text.trim().toLowerCase());
-  // A table in SQL declares its booleans as integers.
-  const takesTruth = type === 'boolean' || (filter.column !== null && type?.includes('int'));
-  if (truth >= 0 && takesTruth) return [`${column} ${OPERATORS[test]} ${truth}`];
+  const isTruth =
+    truthOf(text) >= 0 && (type === 'boolean' || (filter.column !== null && isInteger(type)));
+  if (isTruth) return [`${column} ${OPERATORS[test]} ${truthOf(text)}`];
   if (test === 'contains') {
     const spellings = new Set([text, text.normalize('NFC'), text.normalize('NFD')]);
     return [...spellings].map((spelling) => `${column} ${containing(spelling)}`);
   }
-  // A column without a type compares a number only with a number.
-  const isBare = text === 'NULL' || (/^-?[\d.]+$/.test(text) && String(Number(text)) === text);
-  return [`${column} ${OPERATORS[test]} ${isBare ? text : literalOf(text)}`];
+  return [`${column} ${OPERATORS[test]} ${operandOf(text, type)}`];
+}
+
+function operandOf(text: string, type: string): string {
+  const [, inner] = QUOTED_TEXT.exec(text) ?? [];
+  if (inner !== undefined) return literalOf(inner.replaceAll("''", "'"));
+  // A column without a type compares a number only with a number. A column of text would spell the number anew.
+  const isNumber = NUMBER.test(text) && String(Number(text)) === text && !TEXT_TYPE.test(type);
+  return isNumber || text === 'NULL' ? text : literalOf(text);
 }
 
 /** LIKE is faster than GLOB, but ignores the case only of ASCII letters. */

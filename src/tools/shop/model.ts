@@ -100,7 +100,7 @@ export interface Notice {
   readonly isObstacle?: true;
   /** The query that has failed. Its next answer ends the notice. */
   readonly question?: Question;
-  /** Set for a refused order, until the next bill shows the reason. */
+  /** Set for a refused order until the next bill shows the reason, and after that while dishes are short. */
   readonly refusal?: { readonly message: string; readonly total: number };
 }
 
@@ -359,6 +359,8 @@ export function finishQuery(
   return { ...(question === 'cost' ? withoutBill(shop) : { asked }), notice, failed };
 }
 
+const SHORTAGE_OVER = 'there were too few portions at that time';
+
 /** Ends the notice that a query has failed, or adds the reason to the notice of a refused order. */
 function noticeAfter({ notice }: ShopModel, question: Question, bill?: Cost): Notice | null {
   if (notice?.question === question) return null;
@@ -366,9 +368,10 @@ function noticeAfter({ notice }: ShopModel, question: Question, bill?: Cost): No
   // The service's message has short names and pence.
   const { message, total } = notice.refusal;
   const reasons = bill === undefined ? [] : shortagesOf(bill);
+  const rest = reasons.length > 0 && { refusal: { message: SHORTAGE_OVER, total } };
   if (bill !== undefined && bill.total !== total)
     reasons.push(`the total is now ${pounds(bill.total)}, not ${pounds(total)}`);
-  return { role: 'bad', text: notOrderedText(reasons.join('; ') || message) };
+  return { role: 'bad', text: notOrderedText(reasons.join('; ') || message), ...rest };
 }
 
 /** Drops the bill, which belongs to an earlier cart. */

@@ -5,7 +5,7 @@
 
 import { HearsayError, thrownText } from '../../base/errors.js';
 import { isSame } from '../../base/json/same-values.js';
-import type { ClusterStatus, Disturbed, PageClient } from '../../client/api.js';
+import type { ClusterStatus, Disturbed, MemberStatus, PageClient } from '../../client/api.js';
 
 const LOOK_MS = 1500;
 
@@ -25,18 +25,26 @@ export interface Offer {
   readonly choices: readonly (readonly [choice: Choice, label: string])[];
 }
 
+const isSilent = ({ status }: MemberStatus): boolean => status.value === 'UNREACHABLE';
+
+/** Lists the missing members if they are too many for an order. Otherwise the list is empty. */
+function lostMajorityIn({ members, branch }: ClusterStatus): string[] {
+  const lost = members.filter((each) => isSilent(each) || each.isMember === false);
+  return branch !== undefined || 2 * lost.length < members.length
+    ? []
+    : lost.map(({ name }) => name);
+}
+
 /**
  * Returns null while a majority lives, or may return unaided. A replica that is only cut off may still take orders, so
  * the launcher must know that every missing replica is down. A replica that has restarted without its data is lost too.
  */
-export function outageOf({ members, branch }: ClusterStatus, { held }: Disturbed): Outage | null {
-  const silent = members.filter(({ status }) => status.value === 'UNREACHABLE');
-  const lost = members
-    .filter((each) => silent.includes(each) || each.isMember === false)
-    .map(({ name }) => name);
+export function outageOf(status: ClusterStatus, { held }: Disturbed): Outage | null {
+  const { members } = status;
+  const lost = lostMajorityIn(status);
+  if (lost.length === 0) return null;
+  if (members.some((each) => isSilent(each) && held[each.name] === undefined)) return null;
   const survivors = members.map(({ name }) => name).filter((name) => !lost.includes(name));
-  if (branch !== undefined || lost.length === 0 || survivors.length > lost.length) return null;
-  if (silent.some(({ name }) => held[name] === undefined)) return null;
   const down = Object.entries(held).filter(([name]) => lost.includes(name));
   return { survivors, lost, held: Object.fromEntries(down) };
 }
@@ -66,6 +74,9 @@ const question = ({ survivors, lost }: Outage): Offer => ({
   ],
 });
 
+/** The launcher has started the replicas, but no majority answers yet. */
+const RETURNING: Offer = { text: 'Waiting for the replicas to return …', choices: [] };
+
 const result = ({ survivors, lost }: Outage): Offer => ({
   text:
     `The shop continues with ${joined(survivors)}, and takes orders again. ` +
@@ -77,6 +88,11 @@ const result = ({ survivors, lost }: Outage): Offer => ({
 /** Whether an offer, or the work on its answer, shows that no order can succeed. */
 export const showsOutage = (offer: Offer | null): boolean =>
   offer !== null && offer.isResult !== true;
+
+interface Finding {
+  readonly outage: Outage | null;
+  readonly hasMajority: boolean;
+}
 
 type RescueClient = Pick<PageClient, 'control' | 'status' | 'recover'>;
 
@@ -116,11 +132,11 @@ export class Rescue {
     this.#show({ text: choice === 'restart' ? 'Restarting …' : 'Recovering …', choices: [] });
     try {
       // The user has agreed to this loss only. A replica may have returned since.
-      const isCurrent = isSame(await this.#look(), outage);
+      const isCurrent = isSame((await this.#look()).outage, outage);
       if (isCurrent) await (choice === 'restart' ? this.#restart(outage) : this.#recover(outage));
       this.#outage = null;
       this.#changes++;
-      this.#show(isCurrent && choice === 'confirm' ? result(outage) : null);
+      this.#show(isCurrent && choice === 'confirm' ? result(outage) : RETURNING);
     } catch (error) {
       this.#show({ ...firstOffer(outage), text: `That failed: ${thrownText(error)}` });
     }
@@ -140,9 +156,8 @@ export class Rescue {
   async #watch(): Promise<void> {
     try {
       const changes = this.#changes;
-      const outage = await this.#look();
-      if (!this.#isBusy && changes === this.#changes && !isSame(outage, this.#outage))
-        this.#enter(outage);
+      const finding = await this.#look();
+      if (!this.#isBusy && changes === this.#changes) this.#enter(finding);
     } catch (error) {
       if (!(error instanceof HearsayError)) throw error;
       // No launcher runs this cluster, or the user is no administrator.
@@ -151,14 +166,20 @@ export class Rescue {
     if (!this.#isStopped) this.#timer = setTimeout(() => void this.#watch(), LOOK_MS);
   }
 
-  async #look(): Promise<Outage | null> {
+  async #look(): Promise<Finding> {
     const disturbed = await this.#client.control('rm-1', 'look');
-    return outageOf(await this.#client.status(), disturbed);
+    const status = await this.#client.status();
+    return {
+      outage: outageOf(status, disturbed),
+      hasMajority: lostMajorityIn(status).length === 0,
+    };
   }
 
-  #enter(outage: Outage | null): void {
+  #enter({ outage, hasMajority }: Finding): void {
+    if (isSame(outage, this.#outage) && this.#offer !== RETURNING) return;
     this.#outage = outage;
-    this.#show(outage && firstOffer(outage));
+    if (outage !== null) this.#show(firstOffer(outage));
+    else this.#show(hasMajority ? null : RETURNING);
   }
 
   #show(offer: Offer | null): void {

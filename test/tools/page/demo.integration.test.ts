@@ -108,6 +108,43 @@ describe('the demo', () => {
         expect(await page.locator('.results li').count()).to.equal(1);
       });
 
+      it("closes the list of films at Escape, names each answer's user, and keeps a row's film", async () => {
+        await page.selectOption('.operations select', 'rate');
+        await page.fill('[name=film]', 'casablanca');
+        await page.waitForSelector('#films');
+        await page.keyboard.press('Escape');
+        expect(await page.isVisible('#films')).to.equal(false);
+        await page.keyboard.press('Enter');
+        await sees('.results output', 'done');
+        await page.getByLabel('user', { exact: true }).fill('8');
+        await page.keyboard.press('Tab');
+        await page.selectOption('.operations select', 'search');
+        await page.waitForSelector('[data-replica=rm-3] button');
+        await button('Run query').click();
+        await sees('.answer', 'as user 8');
+        expect(await page.locator('.results .asker').allTextContents()).to.deep.equal([
+          'as user 8',
+          'as user 1',
+        ]);
+
+        await page.locator('.answer').getByLabel('Fill the form').first().click();
+        await page.selectOption('.operations select', 'movie');
+        const film = await page.inputValue('[name=movieId]');
+        await page.fill('[name=movieId]', '912');
+        await page.selectOption('.operations select', 'rate');
+        expect(await page.inputValue('[name=movieId]')).to.equal(film);
+      });
+
+      it('unlocks a wrong answer at Reset, and leads back from the playground', async () => {
+        await page.goto(`${page.url()}playground.html#exercise=copies&variant=1&end`);
+        await button('Stored on 3 disks').click();
+        await sees('.verdict', 'asks a third only if one of the two is slow');
+        await button('Reset').click();
+        expect(await page.locator('.options button:enabled').count()).to.equal(4);
+        await page.getByRole('link', { name: 'Demo' }).click();
+        await sees('.gossip footer', 'a third if one is slow');
+      });
+
       it('scrolls to the event that the arrow keys select', async () => {
         for (const _ of [1, 2, 3]) await rate();
         // The selection has the only ring of this size.

@@ -64,6 +64,11 @@ describe('the shop of the page without a majority', () => {
     await order(1);
     await killMajority();
     await page.click('text=Restart rm-1 and rm-2');
+    await page.waitForSelector('text=Waiting for the replicas to return');
+    await page.waitForSelector('.rescue', { state: 'detached' });
+    await using client = await connect(cluster.urls('fe'));
+    const { members } = await client.status();
+    expect(members.filter(({ status }) => status.value !== 'UNREACHABLE').length).to.be.above(1);
     await order(2);
   });
 

@@ -1,6 +1,7 @@
 import { expect } from 'chai';
 import type { OperationDescription } from '../../../src/base/operation-description.js';
-import { type ChosenRow, rereadingOf, updateFor } from '../../../src/tools/page/row-inputs.js';
+import { rereadingOf } from '../../../src/tools/page/current-row.js';
+import { type ChosenRow, updateFor } from '../../../src/tools/page/row-inputs.js';
 
 const update = (name: string, names: string) =>
   ({

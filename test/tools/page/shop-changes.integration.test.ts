@@ -92,8 +92,47 @@ describe('the shop of the page, through changes', () => {
           reconnect();
           await sees('.cart [role=status]', `Not ordered: ${reason}. Your cart is unchanged.`);
           expect(await totals()).to.deep.equal([]);
+          await setLeeks(price, 50);
+          await page.waitForSelector(`${ORDER}:enabled`);
+          expect(await page.innerText('.cart'))
+            .to.include('Not ordered')
+            .and.not.to.include('sold out');
         });
       }
+
+      it('keeps the focus through the first and the last portion and an order, and refuses an empty user', async () => {
+        const focused = () =>
+          page.evaluate('document.activeElement.ariaLabel ?? document.activeElement.role');
+        await page.getByLabel('One Charred Leeks less').press('Enter');
+        expect(await focused()).to.equal('Add Charred Leeks');
+        await page.keyboard.press('Enter');
+        expect(await focused()).to.equal('One Charred Leeks more');
+        await shownUser(page).fill(' ');
+        await page.keyboard.press('Tab');
+        await sees('.banner', `Type a name or a number. You are still user ${twin.user}.`);
+        await page.press(`${ORDER}:enabled`, 'Enter');
+        await sees('.cart', 'Thank you!');
+        expect(await focused()).to.equal('status');
+        expect(await totals()).to.deep.equal([575]);
+      });
+
+      it("lets a statement run on behind the shop, and keeps the console's form", async () => {
+        const endless =
+          'WITH RECURSIVE n (i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n) SELECT count(*) FROM n';
+        await page.click('text=Watch the cluster');
+        await page.selectOption('.operations select', 'cancel');
+        for (const name of ['Tables', 'SQL'])
+          await page.getByRole('button', { name, exact: true }).click();
+        await page.getByLabel('statement').fill(endless);
+        await page.click('text=Run SQL');
+        await page.click('text=Allow 10 minutes');
+        await page.click('text=Order food');
+        await page.waitForSelector('.cluster', { state: 'hidden' });
+        await page.click('text=Watch the cluster');
+        await page.click('.tables button:text("Cancel")');
+        await sees('.tables output', 'You cancelled');
+        expect(await page.inputValue('.operations select')).to.equal('cancel');
+      });
 
       it("keeps cart and typed details through the cluster's view and a reload, for this tab's user", async () => {
         await page.getByLabel('Tip in pounds').fill('1');
@@ -135,6 +174,7 @@ describe('the shop of the page, through changes', () => {
         site.cable.mend();
         await page.goBack();
         await sees('.orders li', '£5.75');
+        await page.click('.orders button:text("Reload")');
         await sees('.cart [role=status]', 'It is not known whether the order was placed');
       });
 

@@ -60,6 +60,52 @@ describe('the shop of the page', () => {
     expect(await page.textContent(`${ORDER}:enabled`)).not.to.equal(earlier);
   });
 
+  it('warns of an order with an unknown outcome until the user has settled its cart', async () => {
+    let losesReplies = false;
+    await page.routeWebSocket(/./, (socket) =>
+      socket.connectToServer().onMessage((frame) => losesReplies || socket.send(frame)),
+    );
+    await page.getByLabel('user', { exact: true }).fill('doubter');
+    await page.keyboard.press('Tab');
+    await until('the shop', () =>
+      page.evaluate("'hearsay shop doubter' in sessionStorage || null"),
+    );
+    await page.reload();
+    await page.click('[aria-label="Add Charred Leeks"]');
+    await page.selectOption('.cart select', 'collect');
+    await page.waitForSelector(`${ORDER}:enabled`);
+    losesReplies = true;
+    await page.click(ORDER);
+    await using twin = await connect(cluster.urls('fe'), { user: 'doubter' });
+    await until(
+      'the order',
+      async () => ((await twin.query('orders')).value as unknown[])[0] ?? null,
+    );
+    const url = page.url();
+    await page.goto('about:blank');
+    losesReplies = false;
+    await page.goto(url);
+    await page.waitForSelector('.orders li');
+    await page.click('.orders button:text("Reload")');
+    const details = {
+      first: 'Al',
+      last: 'Li',
+      phone: '01865',
+      postcode: 'OX1 1DP',
+      address: '1 High St',
+    };
+    for (const [name, text] of Object.entries(details)) await page.fill(`[name=${name}]`, text);
+    await page.click('.details button');
+    await page.waitForSelector('text=Your details are saved.');
+    await page.reload();
+    await page.waitForSelector(`${ORDER}:enabled`);
+    expect(await page.innerText('.cart')).to.include(
+      'It is not known whether the order was placed',
+    );
+    await page.click('text=It was placed');
+    expect(await page.innerText('.cart')).to.match(/^Cart\s+Add a dish/);
+  });
+
   it('orders once, keeps a dish that was added meanwhile, and cancels', async () => {
     await clickAtOnce(ORDER, ORDER, ONE_MORE);
     await page.waitForSelector('.orders li');

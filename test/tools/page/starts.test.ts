@@ -28,6 +28,16 @@ describe("the page's starts", () => {
     expect(columns.slice(1, 4)).to.deep.equal([first, second, third]);
   });
 
+  it('keep the numbers of an earlier visit to the same cluster', () => {
+    const labelAfter = (remembered: string[]): string => {
+      const starts = new Starts(remembered);
+      starts.learn([member]);
+      return starts.labelOf(third);
+    };
+    expect(labelAfter([first, second, 'rm-1.bb~idle', third])).to.equal('rm-1~4');
+    expect(labelAfter(['rm-1.zz~a', 'rm-1.zz~b'])).to.equal('rm-1~3');
+  });
+
   it('keep their counts after they have left the timestamps', () => {
     expect(executedBy(member)).to.include({ [first]: 2, [second]: 4 });
     expect(executedBy({ origin: null, valueTS: null })).to.equal(null);

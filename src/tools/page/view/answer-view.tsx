@@ -4,11 +4,11 @@ import type { ComponentChildren } from 'preact';
 import { useEffect, useMemo, useState } from 'preact/hooks';
 import { isPlainObject } from '../../../base/any-realm.js';
 import { describeBytes } from '../../../base/bytes.js';
-import { thrownText } from '../../../base/errors.js';
 import { cellOfJson, type Row } from '../cells.js';
-import { follow, type Outcome, type Result } from './calls.js';
+import type { ChosenRow } from '../row-inputs.js';
+import { follow, type Outcome, outcomeOf, type Result } from './calls.js';
 import type { Cluster } from './cluster.js';
-import { Problems } from './problems.js';
+import { problemOf, Problems } from './problems.js';
 import { rowCount, RowsView } from './rows-view.js';
 
 /** Objects with more keys between them are maps rather than rows. */
@@ -18,6 +18,9 @@ const COLUMNS_MAX = 100;
 const SHORT_LENGTH = 300;
 
 const columnsOf = (rows: readonly Row[]): string[] => [...new Set(rows.flatMap(Object.keys))];
+
+const valueAt = (row: Row, column: string): unknown =>
+  Object.hasOwn(row, column) ? row[column] : null;
 
 const isRows = (value: unknown): value is Row[] =>
   Array.isArray(value) &&
@@ -35,53 +38,75 @@ export function summaryOf(value: unknown): string | null {
   return hasRows(value) || length > SHORT_LENGTH ? `${describeBytes(length)} of JSON` : null;
 }
 
+/** Returns the rows of an answer, or of one of its fields. Each row has all the given columns, and no others. */
+function rowsAt(answer: unknown, field: string | null, columns: readonly string[]): Row[] {
+  const part = field !== null && hasRows(answer) ? answer[field] : answer;
+  return (isRows(part) ? part : []).map((row) =>
+    Object.fromEntries(columns.map((column) => [column, valueAt(row, column)])),
+  );
+}
+
 /** Returns null unless the value is a list of rows, or has such lists as fields. */
-function tablesOf(value: unknown, onUse: (row: Row) => void): ComponentChildren {
+function tablesOf(
+  value: unknown,
+  onUse: (row: Row, field: string | null) => void,
+): ComponentChildren {
   if (hasRows(value)) {
     return Object.entries(value).map(([name, part]) => (
       <div>
-        {name}: {isRows(part) ? tablesOf(part, onUse) : JSON.stringify(part)}
+        {name}: {isRows(part) ? tablesOf(part, (row) => onUse(row, name)) : JSON.stringify(part)}
       </div>
     ));
   }
   if (!isRows(value)) return null;
   const columns = columnsOf(value);
-  const rows = value.map((row) =>
-    columns.map((column) => cellOfJson(Object.hasOwn(row, column) ? row[column] : null)),
-  );
-  return <RowsView columns={columns} rows={rows} onUse={onUse} />;
+  const rows = value.map((row) => columns.map((column) => cellOfJson(valueAt(row, column))));
+  return <RowsView columns={columns} rows={rows} onUse={(row) => onUse(row, null)} />;
 }
+
+/** Names the user of a call, because answers stay after a change of the user. */
+export const Asker = ({ user }: { user: string }) =>
+  user === '' ? null : <span class="hint asker">as user {user}</span>;
 
 interface AnswerProps {
   readonly cluster: Cluster;
   readonly result: Result;
-  readonly onUse: (row: Row) => void;
+  readonly onUse: (row: ChosenRow) => void;
 }
 
 export function AnswerView({ cluster, result, onUse }: AnswerProps) {
   const [isJson, setIsJson] = useState(false);
   const [isLive, setIsLive] = useState(false);
-  const [{ value, note }, setLatest] = useState<Outcome>(result);
-  const [problem, setProblem] = useState(result.error?.message);
+  const [{ value, note, user }, setLatest] = useState<Outcome & { user: string }>(result);
+  const [problem, setProblem] = useState(result.error && problemOf(result.error));
   useEffect(() => {
-    if (!isLive || cluster.client === null) return undefined;
+    const { client } = cluster;
+    if (!isLive || client === null) return undefined;
     const stopper = new AbortController();
+    const onAnswer = (outcome: Outcome): void => setLatest({ ...outcome, user: client.user });
     setProblem(undefined);
-    follow(cluster, result.call, stopper.signal, setLatest).catch((error: unknown) => {
+    follow(cluster, result.call, stopper.signal, onAnswer).catch((error: unknown) => {
       if (stopper.signal.aborted) return;
-      setProblem(thrownText(error));
+      setProblem(problemOf(error));
       setIsLive(false);
     });
     return () => stopper.abort();
   }, [isLive, cluster.client]);
+  const use = (values: Row, field: string | null): void => {
+    const readResult = async () =>
+      rowsAt((await outcomeOf(cluster, result.call)).value, field, Object.keys(values));
+    // Repeating an update would change data.
+    onUse(result.call.operation.kind === 'query' ? { values, readResult } : { values });
+  };
   const [tables, json] = useMemo(
-    () => [tablesOf(value, onUse), JSON.stringify(value, null, 2)] as const,
+    () => [tablesOf(value, use), JSON.stringify(value, null, 2)] as const,
     [value],
   );
   return (
     <>
       <div class="buttons">
         <code>{result.asked}</code>
+        <Asker user={user} />
         {result.call.operation.kind === 'query' && (
           <label>
             <input type="checkbox" checked={isLive} onInput={() => setIsLive(!isLive)} /> Follow

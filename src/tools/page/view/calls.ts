@@ -10,6 +10,8 @@ export interface Call {
   readonly operation: OperationDescription;
   readonly args: Arguments;
   readonly consistency: Consistency;
+  /** Present once the user has allowed a query more time. */
+  readonly timeoutMs?: number;
 }
 
 /** An update without a result has neither value nor error. */
@@ -22,6 +24,7 @@ export interface Outcome {
 export interface Result extends Outcome {
   readonly id: number;
   readonly call: Call;
+  readonly user: string;
   readonly asked: string;
   /** Replaces a value that needs the wide panel. */
   readonly summary: string | null;
@@ -36,13 +39,18 @@ async function clientAt(cluster: Cluster, site: string): Promise<Client> {
   return client;
 }
 
+export function failureOf(error: unknown): Outcome {
+  if (!(error instanceof HearsayError)) throw error;
+  return { error, note: error.definite ? error.code : `${error.code}: outcome unknown` };
+}
+
 export async function outcomeOf(
   cluster: Cluster,
-  { site, operation, args, consistency }: Call,
+  { site, operation, args, ...options }: Call,
 ): Promise<Outcome> {
   const client = await clientAt(cluster, site);
   if (operation.kind === 'query') {
-    const { value, guarantee } = await client.query(operation.name, args, { consistency });
+    const { value, guarantee } = await client.query(operation.name, args, options);
     return { value, note: guarantee };
   }
   const { result, copies } = await client.update(operation.name, args);
@@ -52,12 +60,12 @@ export async function outcomeOf(
 /** Reports each new answer of a query. Rejects if the query fails, or when the signal aborts. */
 export async function follow(
   cluster: Cluster,
-  { site, operation, args, consistency }: Call,
+  { site, operation, args, ...options }: Call,
   signal: AbortSignal,
   onAnswer: (outcome: Outcome) => void,
 ): Promise<void> {
   const client = await clientAt(cluster, site);
-  const answers = client.watchQuery(operation.name, args, { consistency, signal });
+  const answers = client.watchQuery(operation.name, args, { ...options, signal });
   for await (const { value, guarantee } of answers)
     onAnswer({
       value,

@@ -21,7 +21,13 @@ import { useStored } from './use-stored.js';
 
 const TABS = ['Tables', 'Answer', 'Errors', 'Events', 'Inside the replicas'] as const;
 
-export function ClusterView({ cluster, place, go }: { cluster: Cluster } & Navigation) {
+interface ClusterProps extends Navigation {
+  readonly cluster: Cluster;
+  /** A hidden view keeps its form and its answers, and its requests run on. */
+  readonly isHidden: boolean;
+}
+
+export function ClusterView({ cluster, place, go, isHidden }: ClusterProps) {
   const { client, status } = cluster;
   const [fold, setFold] = useStored('replicas');
   const statement = useStatement(client);
@@ -40,9 +46,9 @@ export function ClusterView({ cluster, place, go }: { cluster: Cluster } & Navig
   };
   const failed = status?.members.map(({ failedUpdates }) => failedUpdates ?? 0) ?? [];
   const errors = cluster.faults.all.length + Math.max(0, ...failed);
-  const isReady = client !== null && status !== null;
+  const isReady = client !== null && status !== null && !isHidden;
   return (
-    <main class="cluster">
+    <main class="cluster" hidden={isHidden}>
       <OperationsView
         cluster={cluster}
         row={row}
@@ -69,12 +75,7 @@ export function ClusterView({ cluster, place, go }: { cluster: Cluster } & Navig
           {answer === null ? (
             <p class="hint">The answer of your next query appears here.</p>
           ) : (
-            <AnswerView
-              key={answer.id}
-              cluster={cluster}
-              result={answer}
-              onUse={(values) => setRow({ values })}
-            />
+            <AnswerView key={answer.id} cluster={cluster} result={answer} onUse={setRow} />
           )}
         </section>
         {isReady && tab === 'Inside the replicas' ? (

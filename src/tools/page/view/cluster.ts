@@ -22,6 +22,7 @@ import type { ConsoleClient } from '../../../client/api.js';
 import { Starts } from '../starts.js';
 import { loadOpenApi, type OpenApi } from './schemas.js';
 import { ServiceFaults } from './service-faults.js';
+import { readStored, store } from './use-stored.js';
 
 /** Events are drawn in batches, so that most causes and their effects appear together. */
 const BATCH_MS = 250;
@@ -62,7 +63,7 @@ export class Cluster {
   readonly diagram = new Diagram();
   readonly faults = new ServiceFaults();
   readonly ways = new Ways();
-  readonly starts = new Starts();
+  readonly starts = new Starts(readStored<string[]>('starts') ?? []);
   status: ClusterStatus | null = null;
   /** Whether all replicas have the same state, or null while they are converging. */
   areAlike: boolean | null = null;
@@ -188,6 +189,7 @@ export class Cluster {
       this.status = status;
       this.#knowProcesses(status);
       this.starts.learn(status.members);
+      store('starts', this.starts.known);
       void this.faults.look(client, status).then(this.#onChange);
       this.problem = null;
       if (appliedBy(status) === null) this.areAlike = null;

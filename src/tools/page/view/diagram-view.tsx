@@ -149,9 +149,9 @@ export function DiagramView({
           <p class="hint">To see the events, enter a token with the role admin.</p>
         ) : choice === null ? (
           <p class="hint">
-            Time runs to the right. Clients talk to a front end (fe), which asks the replicas (rm).
-            Each update has its own colour. Click one of its dots to see how it reached every
-            replica, and what it depends on.
+            Time runs to the right. Clients talk to a front end (fe), which asks two replicas (rm),
+            and a third if one is slow. Each update has its own colour. Click one of its dots to see
+            how it reached every replica, and what it depends on.
           </p>
         ) : choice.update === null ? (
           <p class="hint">

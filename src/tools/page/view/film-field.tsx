@@ -73,6 +73,7 @@ export function FilmField({
   const marked = matches[at];
   const onKey = (event: KeyboardEvent): void => {
     const step = { ArrowDown: 1, ArrowUp: -1 }[event.key];
+    if (event.key === 'Escape' && marked !== undefined) return choose(marked);
     if (event.key === 'Enter' && choice.movieId === '') {
       wantsBest.current = true;
       return event.preventDefault();

@@ -56,7 +56,8 @@ export function InsideView({ client, status, starts }: InsideProps) {
         <p class="hint">
           Each column counts the records of one start of a replica. The replica timestamp covers
           what is on disk, and the value timestamp what is executed. A marked count is behind
-          another replica's.
+          another replica's. Timestamps omit a finished start, so the later records of the log count
+          as depending on it.
         </p>
       </header>
       <div class="inspections">
@@ -121,8 +122,6 @@ function Inspector({ client, name, answer, onAnswer, columns }: InspectorProps) 
       {answer}
     </p>
   ) : (
-    <div style={{ '--origins': origins.length }}>
-      <InspectionView inspection={{ ...withColumns(answer, origins), label }} newest={newest} />
-    </div>
+    <InspectionView inspection={{ ...withColumns(answer, origins), label }} newest={newest} />
   );
 }

@@ -2,8 +2,10 @@
 
 import { epochName } from '../../../base/text/screen-names.js';
 import { render } from 'preact';
-import { useEffect, useReducer, useState } from 'preact/hooks';
+import { useEffect, useReducer, useRef, useState } from 'preact/hooks';
+import { userCodeProblem } from '../../shop/customer.js';
 import { shopOperations } from '../../shop/model.js';
+import { isDemo } from '../examples.js';
 import { Cluster } from './cluster.js';
 import { ClusterView } from './cluster-view.js';
 import { ignoreDoubleClicks } from './double-clicks.js';
@@ -45,6 +47,8 @@ function Page() {
   const [, redraw] = useReducer((count: number) => count + 1, 0);
   const { place, go } = usePlace();
   const [lacksMajority, setLacksMajority] = useState(false);
+  const [userProblem, setUserProblem] = useState<string | null>(null);
+  const hasShownCluster = useRef(false);
   const showsShop = place.screen === 'shop';
 
   // A link that differs only in its token does not load the page again.
@@ -71,6 +75,14 @@ function Page() {
   const isShop = client !== null && shopOperations(client.operations) !== null;
   const shownUser = token === '' ? user : (client?.user ?? '');
   const isOrdering = isShop && showsShop;
+  hasShownCluster.current ||= client !== null && !isOrdering;
+  /** The built-in services need a user. The author of another service may want to try it without one. */
+  const chooseUser = (typed: string): void => {
+    const why = isShop || isDemo(client?.service ?? '') ? userCodeProblem(typed) : null;
+    setUserProblem(why && `${why} You are still user ${user}.`);
+    if (why === null) setUser(typed);
+  };
+  const banner = problem ?? userProblem;
   return (
     <>
       <header class="top">
@@ -116,7 +128,8 @@ function Page() {
             key={shownUser}
             defaultValue={shownUser}
             disabled={token !== ''}
-            onChange={(event) => setUser(event.currentTarget.value.trim())}
+            onChange={(event) => chooseUser(event.currentTarget.value.trim())}
+            aria-invalid={userProblem !== null}
             size={8}
             aria-label="user"
           />
@@ -134,14 +147,16 @@ function Page() {
           </label>
         )}
       </header>
-      {problem === null ? null : (
+      {banner === null ? null : (
         <p class="problem banner" role="alert">
-          {problem}
+          {banner}
         </p>
       )}
       {isShop && <RescueView client={client} onOutage={setLacksMajority} />}
       {isShop && <ShopView client={client} lacksMajority={lacksMajority} isHidden={!isOrdering} />}
-      {!isOrdering && <ClusterView cluster={cluster} place={place} go={go} />}
+      {(!isOrdering || hasShownCluster.current) && (
+        <ClusterView cluster={cluster} place={place} go={go} isHidden={isOrdering} />
+      )}
     </>
   );
 }

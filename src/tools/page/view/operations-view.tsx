@@ -2,26 +2,30 @@
 
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { isSame } from '../../../base/json/same-values.js';
-import { placeOf, shortened } from '../../../base/text/phrases.js';
+import { placeOf } from '../../../base/text/phrases.js';
 import { type ArgumentIssue, HearsayError } from '../../../browser.js';
-import type { Consistency, OperationDescription } from '../../../wire/messages.js';
-import { type Input, type Part, valueOf, valueText } from '../fields.js';
-import { type ChosenRow, missingKey, updateFor } from '../row-inputs.js';
-import { summaryOf } from './answer-view.js';
-import { type Call, type Outcome, outcomeOf, type Result } from './calls.js';
+import type { Arguments, Consistency } from '../../../wire/messages.js';
+import type { Row } from '../cells.js';
+import type { CurrentRow } from '../current-row.js';
+import { inputOf as inputOfValue } from '../examples.js';
+import { type Input, type Part, valueOf } from '../fields.js';
+import { type ChosenRow, isAmong, updateFor, valueIn } from '../row-inputs.js';
+import { type Call, failureOf, type Outcome, outcomeOf, type Result } from './calls.js';
 import type { Cluster } from './cluster.js';
-import { Frames } from './errors-view.js';
 import { FieldView, unreadableIn } from './field-view.js';
 import { hasFilms } from '../../films/films.js';
 import { FilmField } from './film-field.js';
+import { resultOf, ResultView } from './result-view.js';
+import { missingText, RowNote } from './row-note.js';
 import { partsOf } from './schemas.js';
 import { useCurrentRow } from './use-current-row.js';
 import { useFilm, useInputs } from './use-inputs.js';
 
 const RESULTS_KEPT = 20;
-const ASKED_LENGTH = 200;
 
-let lastId = 0;
+const OUTDATED = 'may be outdated: type its value, or choose the row from a new result';
+
+const isKey = ([name]: Part, { key }: CurrentRow): boolean => isAmong(name, key);
 
 interface OperationsProps {
   readonly cluster: Cluster;
@@ -39,16 +43,16 @@ export function OperationsView({ cluster, row, onForgetRow, onAnswer }: Operatio
   const [name, setName] = useState<string | null>('');
   const operation =
     name === null ? undefined : (operations.find((each) => each.name === name) ?? operations[0]);
-  const current = useCurrentRow(cluster, row);
+  const [current, readRow] = useCurrentRow(cluster, row);
   const earlierRow = useRef<ChosenRow | null>(null);
-  const inputs = useInputs(cluster, operation, row, current.values);
+  const inputs = useInputs(cluster, operation, row, current?.values ?? null);
   const [issues, setIssues] = useState<readonly ArgumentIssue[]>([]);
   const [consistency, setConsistency] = useState<Consistency>('auto');
   const [chosenSite, setSite] = useState('');
   const [results, setResults] = useState<readonly Result[]>([]);
   const [running, setRunning] = useState<readonly Call[]>([]);
   useLeavingWarning(running.some((call) => call.operation.kind === 'update'));
-  const [film, setFilm] = useFilm(client, row);
+  const [film, setFilm] = useFilm(client, operation, row);
   const card = useRef<HTMLElement>(null);
   // A long form would hide the rejected field, or else the answer.
   useLayoutEffect(() => {
@@ -68,44 +72,87 @@ export function OperationsView({ cluster, row, onForgetRow, onAnswer }: Operatio
   if (client === null || operations.length === 0) return null;
   const isFilm = (key: string): boolean => key === 'movieId' && hasFilms(client);
   const parts = operation === undefined ? [] : partsOf(cluster.api, operation);
-  const inputOf = (part: Part): Input => (isFilm(part[0]) ? film.movieId : inputs.read(part));
+  const inputOf = (part: Part, values?: Row): Input =>
+    isFilm(part[0]) ? film.movieId : inputs.read(part, values);
   const isInRow = (part: Part) => (row === null ? undefined : inputs.isInRow(part));
+  const changedKey = parts
+    .filter((part) => current !== null && isKey(part, current) && inputs.isInRow(part))
+    .filter(
+      (part) =>
+        !isSame(inputOf(part), inputOfValue(part[1], valueIn(current?.values ?? {}, part[0]))),
+    )
+    .map(([key]) => key);
   const { branches = {}, held = {} } = cluster.disturbed ?? {};
   const sites = Object.keys(branches).filter((branch) => branch !== cluster.status?.branch?.name);
   const site = sites.includes(chosenSite) ? chosenSite : '';
 
   const edited = (key: string): void => setIssues(issues.filter(({ path }) => path[0] !== key));
 
-  const ask = async (form: HTMLFormElement): Promise<void> => {
-    if (operation === undefined) return;
-    const beganMs = performance.now();
-    const args: Record<string, unknown> = {};
-    const call = { site, operation, args, consistency };
-    let outcome: Outcome;
-    try {
-      expectReadable(form);
-      for (const part of parts) {
-        const value = valueOf(part[1], inputOf(part), [part[0]]);
-        if (value !== undefined) args[part[0]] = value;
-      }
-      // A user who sees no answer yet presses again.
-      if (running.some((other) => isSame(other, call))) return;
-      setRunning((calls) => [...calls, call]);
-      outcome = await outcomeOf(cluster, call);
-    } catch (error) {
-      if (!(error instanceof HearsayError)) throw error;
-      outcome = { error, note: error.definite ? error.code : `${error.code}: outcome unknown` };
-    }
-    setRunning((calls) => calls.filter((other) => other !== call));
+  const report = (call: Call, outcome: Outcome, beganMs: number): void => {
     setIssues(outcome.error?.issues ?? []);
-    const words = Object.entries(args).map(([key, value]) => `${key}=${valueText(value)}`);
-    const asked = shortened([operation.name, ...words].join(' '), ASKED_LENGTH);
-    const note = `${site === '' ? '' : `at ${site}, `}${outcome.note}, ${Math.round(performance.now() - beganMs)} ms`;
-    const summary = summaryOf(outcome.value);
-    const result = { ...outcome, id: ++lastId, call, asked, note, summary };
+    const result = resultOf(call, client.user, outcome, performance.now() - beganMs);
     setResults((before) => [result, ...before].slice(0, RESULTS_KEPT));
     // A short answer leaves the diagram in view, and an update leaves a followed query in view.
-    if (operation.kind === 'query' || summary !== null) onAnswer(result, summary !== null);
+    const isLong = result.summary !== null;
+    if (call.operation.kind === 'query' || isLong) onAnswer(result, isLong);
+  };
+
+  /** Throws HearsayError INVALID for malformed JSON. */
+  const argumentsFrom = (values = current?.values): Arguments =>
+    Object.fromEntries(
+      parts
+        .map((part) => [part[0], valueOf(part[1], inputOf(part, values), [part[0]])] as const)
+        .filter(([, value]) => value !== undefined),
+    );
+
+  /** Reads the row once more, because the form may not show its latest change yet. */
+  const withCurrentRow = async (call: Call): Promise<Call> => {
+    const now = await readRow();
+    if (row === null || now === null) return call;
+    if (now.isMissing && row.table === undefined) {
+      const outdated = parts.filter((part) => inputs.followsRow(part) && !isKey(part, now));
+      expectNoIssues(outdated.map(([key]) => ({ path: [key], message: OUTDATED })));
+    } else if (now.isMissing && !current?.isMissing) {
+      throw new HearsayError(
+        'INVALID',
+        `${missingText(row)} To send the form anyway, run it again.`,
+      );
+    }
+    return { ...call, args: argumentsFrom(now.values) };
+  };
+
+  const run = async (shown: Call): Promise<void> => {
+    // A user who sees no answer yet presses again.
+    if (running.some((other) => isSame(other, shown))) return;
+    const beganMs = performance.now();
+    const editsRow = shown.operation.kind === 'update' && inputs.editsRow;
+    let call = shown;
+    let outcome: Outcome;
+    setRunning((calls) => [...calls, shown]);
+    try {
+      if (editsRow) call = await withCurrentRow(shown);
+      outcome = await outcomeOf(cluster, call);
+    } catch (error) {
+      outcome = failureOf(error);
+    }
+    if (editsRow && outcome.error === undefined && changedKey.length === 0) {
+      // If this read fails, the next run reads the row anyway.
+      await readRow().catch(() => null);
+      inputs.release(parts);
+    }
+    setRunning((calls) => calls.filter((other) => other !== shown));
+    report(call, outcome, beganMs);
+  };
+
+  const submit = (form: HTMLFormElement): void => {
+    if (operation === undefined) return;
+    const call = { site, operation, args: {}, consistency };
+    try {
+      expectNoIssues(unreadableIn(form));
+      void run({ ...call, args: argumentsFrom() });
+    } catch (error) {
+      report(call, failureOf(error), performance.now());
+    }
   };
   return (
     <section class="card operations" aria-label="Try it" ref={card}>
@@ -117,7 +164,7 @@ export function OperationsView({ cluster, row, onForgetRow, onAnswer }: Operatio
         noValidate
         onSubmit={(event) => {
           event.preventDefault();
-          void ask(event.currentTarget);
+          submit(event.currentTarget);
         }}
       >
         {sites.length === 0 ? null : (
@@ -157,16 +204,12 @@ export function OperationsView({ cluster, row, onForgetRow, onAnswer }: Operatio
           </select>
         </label>
         <p class="hint">{operation?.about}</p>
-        {row && (
-          <div class="buttons chosen-row">
-            <p class="hint" role="status">
-              {rowNote(row, operation, client.user)}
-              {current.isRemoved && <b class="problem"> That row no longer exists.</b>}
-            </p>
-            <button type="button" onClick={onForgetRow}>
-              Forget the row
-            </button>
-          </div>
+        {row && current && (
+          <RowNote
+            {...{ row, current, operation, changedKey }}
+            user={client.user}
+            onForget={onForgetRow}
+          />
         )}
         {parts.map((part, at) =>
           isFilm(part[0]) ? (
@@ -227,6 +270,7 @@ export function OperationsView({ cluster, row, onForgetRow, onAnswer }: Operatio
             cluster={cluster}
             result={result}
             onOpen={() => onAnswer(result, true)}
+            onRepeat={(timeoutMs) => void run({ ...result.call, timeoutMs })}
           />
         ))}
       </ol>
@@ -234,22 +278,8 @@ export function OperationsView({ cluster, row, onForgetRow, onAnswer }: Operatio
   );
 }
 
-function rowNote(
-  row: ChosenRow,
-  operation: OperationDescription | undefined,
-  user: string,
-): string {
-  const source = row.table === undefined ? 'the chosen row' : `a row of ${row.table.name}`;
-  if (operation === undefined) return `No single update belongs to ${source}. Choose one above.`;
-  const missing = operation.kind === 'update' ? missingKey(operation, row, user) : [];
-  return missing.length === 0
-    ? `Filled from ${source}.`
-    : `${operation.name} does not take the key of ${source} (${missing.join(', ')}), and so may change another row.`;
-}
-
-/** Throws HearsayError INVALID for a field that shows something, but has no value. */
-function expectReadable(form: HTMLFormElement): void {
-  const issues = unreadableIn(form);
+/** Throws HearsayError INVALID if fields have issues. */
+function expectNoIssues(issues: readonly ArgumentIssue[]): void {
   const message = issues.map((issue) => `${placeOf(issue.path)} ${issue.message}`).join('; ');
   if (issues.length > 0) throw new HearsayError('INVALID', message, { issues });
 }
@@ -261,36 +291,4 @@ function useLeavingWarning(isUpdating: boolean): void {
     if (isUpdating) addEventListener('beforeunload', warn);
     return () => removeEventListener('beforeunload', warn);
   }, [isUpdating]);
-}
-
-function ResultView({
-  cluster,
-  result,
-  onOpen,
-}: {
-  cluster: Cluster;
-  result: Result;
-  onOpen: () => void;
-}) {
-  const { call, asked, value, summary, error, note } = result;
-  const frames = error ? cluster.faults.framesOf(call.operation.name, error.message) : [];
-  return (
-    <li class={error ? 'wrong' : ''}>
-      <code>{asked}</code>
-      <output>
-        {value === undefined
-          ? (error?.message ?? 'done')
-          : (summary ?? JSON.stringify(value, null, 1))}
-      </output>
-      <Frames frames={frames.slice(0, 1)} />
-      <div class="buttons">
-        <small>{note}</small>
-        {value !== undefined && (
-          <button type="button" onClick={onOpen}>
-            Show
-          </button>
-        )}
-      </div>
-    </li>
-  );
 }

@@ -2,7 +2,7 @@
 
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { thrownText } from '../../../base/errors.js';
-import type { MemberStatus, PlainTimestamp } from '../../../browser.js';
+import type { Disturbed, MemberStatus, PlainTimestamp } from '../../../browser.js';
 import { STATUS_MEANINGS, statusOf } from '../../../client/status/member-notes.js';
 import { warningsOf } from '../../../client/status/warnings.js';
 import { executedBy } from '../starts.js';
@@ -72,6 +72,15 @@ export function ReplicasView({ cluster, isOpen, onToggle }: ReplicasProps) {
   );
 }
 
+/** A front end cannot tell why a replica is unreachable. Only the launcher knows. */
+function faultOf({ name, status }: MemberStatus, disturbed: Disturbed | null): string | null {
+  if (status.value !== 'UNREACHABLE' || disturbed === null) return null;
+  const held = disturbed.held[name];
+  if (held !== undefined) return held === 'pause' ? 'PAUSED' : 'STOPPED';
+  if (disturbed.starting?.includes(name)) return 'RESTARTING';
+  return disturbed.cutOff.includes(name) ? 'CUT OFF' : null;
+}
+
 function Status({
   cluster,
   member,
@@ -81,10 +90,15 @@ function Status({
   member: MemberStatus;
   prefix?: string;
 }) {
-  const { isCurrent } = cluster;
+  const { isCurrent, disturbed } = cluster;
+  if (!isCurrent) return <span class="status unknown">{prefix}UNKNOWN</span>;
+  const fault = faultOf(member, disturbed);
   return (
-    <span class={`status ${isCurrent ? member.status.value.toLowerCase() : 'unknown'}`}>
-      {prefix + (isCurrent ? statusOf(member) : 'UNKNOWN')}
+    <span
+      class={`status ${member.status.value.toLowerCase()}`}
+      title={fault === null ? undefined : 'The other processes only see it as UNREACHABLE.'}
+    >
+      {prefix + (fault ?? statusOf(member))}
     </span>
   );
 }
@@ -145,10 +159,10 @@ function AddReplica({ cluster }: { cluster: Cluster }) {
   const [problem, setProblem] = useState<string | null>(null);
   const { freeNames = [], starting = [] } = cluster.disturbed ?? {};
   // The launcher does not know the replicas that were started by hand, and would replace one of the same name.
-  const addable = freeNames.find((free) =>
-    cluster.status?.members.every(({ name }) => name !== free),
-  );
-  if (starting.length > 0) return <small role="status">Starting {starting.join(', ')} …</small>;
+  const isNew = (name: string) => cluster.status?.members.every((member) => member.name !== name);
+  const addable = freeNames.find(isNew);
+  const joining = starting.filter(isNew);
+  if (joining.length > 0) return <small role="status">Starting {joining.join(', ')} …</small>;
   if (addable === undefined) return null;
   const hasPrimary = cluster.status?.view != null;
   const add = (): Promise<void> =>
@@ -276,7 +290,7 @@ function Timestamp({ cluster, executed }: { cluster: Cluster; executed: PlainTim
   return (
     <p
       class="timestamp"
-      title="value timestamp: how many records of each replica this replica has executed. A replica counts anew after each start, and rm-1~2 is the second start of rm-1."
+      title="value timestamp: how many records of each replica this replica has executed. A replica counts anew after each start, and rm-1~2 is the second start of rm-1 that this page knows."
     >
       {columns.map((origin) => (
         <span

@@ -39,26 +39,32 @@ export interface PageShop extends ShopModel {
   readonly tipText: string;
   /** Whether the notice belongs beside the details form instead of the order. */
   readonly isNoticeAtDetails: boolean;
+  /** The warning that the cart may have been ordered. It outlasts all notices, because the cart invites a second order. */
+  readonly doubt: string | null;
   /** The fields that the latest update's rejection has named. */
   readonly issues: readonly ArgumentIssue[];
 }
 
 /** What a tab keeps of each user's shop through a reload. */
-interface KeptShop extends Pick<PageShop, 'delivery' | 'tipText' | 'isNoticeAtDetails'> {
+interface KeptShop extends Pick<PageShop, 'delivery' | 'tipText' | 'isNoticeAtDetails' | 'doubt'> {
   readonly cart: readonly (readonly [item: string, quantity: number])[];
-  /** The warning of an unknown outcome. Without it, the kept cart would invite a second order. */
+  /** The warning of an unknown outcome. */
   readonly notice: Notice | null;
 }
 
-function keptOf({ cart, delivery, tipText, isNoticeAtDetails, sent, notice }: PageShop): KeptShop {
+function keptOf(shop: PageShop): KeptShop {
+  const { cart, delivery, tipText, isNoticeAtDetails, sent, notice, doubt } = shop;
   const warning =
     sent === null ? notice : unknownOutcome(sent, 'the page was reloaded', INSTRUCTIONS);
-  const sticky = warning?.isSticky ? warning : null;
-  return { cart: [...cart], delivery, tipText, isNoticeAtDetails, notice: sticky };
+  const kept = { cart: [...cart], delivery, tipText, isNoticeAtDetails, doubt };
+  if (!warning?.isSticky) return { ...kept, notice: null };
+  return { ...kept, ...(sent?.kind === 'order' ? asDoubt(warning) : { notice: warning }) };
 }
 
+const asDoubt = ({ text }: Notice) => ({ doubt: text, notice: null });
+
 function shopOf(kept: KeptShop | null): PageShop {
-  const empty = { ...EMPTY_SHOP, tipText: '', isNoticeAtDetails: false, issues: [] };
+  const empty = { ...EMPTY_SHOP, tipText: '', isNoticeAtDetails: false, doubt: null, issues: [] };
   if (kept === null) return empty;
   return { ...empty, ...kept, cart: new Map(kept.cart), tip: readTip(kept.tipText) };
 }
@@ -104,6 +110,12 @@ export class ShopDriver {
     void this.#query('cost');
   }
 
+  /** Takes the user's word on the order whose outcome was unknown. */
+  endDoubt(wasPlaced: boolean): void {
+    this.#apply({ doubt: null });
+    if (wasPlaced) this.changeOrder({ cart: new Map(), tipText: '', tip: 0 });
+  }
+
   /** Ends the complaints about these fields of the details. */
   editDetails(names: readonly string[]): void {
     const issues = this.shop.issues.filter(({ path }) => !names.includes(String(path[0])));
@@ -137,7 +149,9 @@ export class ShopDriver {
     if (signal.aborted) return false;
     this.#apply(finishUpdate(this.shop, update, reply, INSTRUCTIONS));
     if (reply.kind === 'failed') this.#apply({ issues: reply.issues ?? [] });
-    if (update.kind === 'order' && reply.kind === 'done') this.#apply({ tipText: '' });
+    if (update.kind === 'order' && reply.kind === 'done') this.#apply({ tipText: '', doubt: null });
+    if (update.kind === 'order' && this.shop.notice?.isSticky)
+      this.#apply(asDoubt(this.shop.notice));
     await Promise.all(STALE_AFTER[update.kind].map((question) => this.#query(question)));
     return reply.kind === 'done';
   }

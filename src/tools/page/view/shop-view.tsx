@@ -1,7 +1,7 @@
 /** Draws the shop: menu, checkout, orders and the user's details. */
 
 import type { ComponentChildren } from 'preact';
-import { useEffect, useMemo, useReducer, useRef } from 'preact/hooks';
+import { useEffect, useLayoutEffect, useMemo, useReducer, useRef } from 'preact/hooks';
 import type { ArgumentIssue, PageClient } from '../../../browser.js';
 import type { Bill, Details } from '../../shop/answers.js';
 import {
@@ -144,6 +144,7 @@ function CheckoutView({ driver, isUnsaved }: { driver: ShopDriver; isUnsaved: bo
       <header>
         <h2>Cart</h2>
       </header>
+      <DoubtView driver={driver} />
       {shop.isNoticeAtDetails ? null : <NoticeView driver={driver} />}
       {cart.size === 0 ? (
         <p class="hint">Add a dish from the menu.</p>
@@ -278,6 +279,28 @@ function OrdersView({ driver }: { driver: ShopDriver }) {
   );
 }
 
+function DoubtView({ driver }: { driver: ShopDriver }) {
+  const { doubt } = driver.shop;
+  const group = useRef<HTMLDivElement>(null);
+  useEffect(() => {
+    group.current?.scrollIntoView({ block: 'nearest' });
+  }, [doubt]);
+  if (doubt === null) return null;
+  return (
+    <div class="buttons doubt" ref={group}>
+      <p class="problem" role="status">
+        {doubt}
+      </p>
+      <button type="button" onClick={() => driver.endDoubt(true)}>
+        It was placed: empty the cart
+      </button>
+      <button type="button" onClick={() => driver.endDoubt(false)}>
+        It was not placed
+      </button>
+    </div>
+  );
+}
+
 function NoticeView({ driver }: { driver: ShopDriver }) {
   const notice = noticeOf(driver.shop);
   const paragraph = useRef<HTMLParagraphElement>(null);
@@ -285,10 +308,21 @@ function NoticeView({ driver }: { driver: ShopDriver }) {
   useEffect(() => {
     if (notice?.question === undefined) paragraph.current?.scrollIntoView({ block: 'nearest' });
   }, [driver.shop.notice, driver.shop.sent?.id]);
+  // An update disables or removes its button, so the keyboard continues at the notice.
+  useLayoutEffect(() => {
+    const { sent } = driver.shop;
+    if (sent !== null && sent.kind !== 'register')
+      paragraph.current?.focus({ preventScroll: true });
+  }, [driver.shop.sent?.id]);
   if (notice === null) return null;
   const resultClass = notice.role === 'good' ? 'good' : 'problem';
   return (
-    <p ref={paragraph} class={driver.shop.sent === null ? resultClass : 'hint'} role="status">
+    <p
+      ref={paragraph}
+      class={driver.shop.sent === null ? resultClass : 'hint'}
+      role="status"
+      tabIndex={-1}
+    >
       {notice.text}
     </p>
   );
@@ -305,13 +339,25 @@ function Quantity({
   stock: number;
   onChange: (quantity: number) => void;
 }) {
+  const adder = useRef<HTMLButtonElement>(null);
+  const wantsFocus = useRef(false);
+  // The first and the last portion replace the button that has the focus.
+  const replaceButtons = (changed: number): void => {
+    wantsFocus.current = true;
+    onChange(changed);
+  };
+  useLayoutEffect(() => {
+    if (wantsFocus.current) adder.current?.focus({ preventScroll: true });
+    wantsFocus.current = false;
+  }, [quantity]);
   if (quantity === 0) {
     return (
       <button
+        ref={adder}
         type="button"
         disabled={stock === 0}
         aria-label={`Add ${name}`}
-        onClick={() => onChange(1)}
+        onClick={() => replaceButtons(1)}
       >
         Add
       </button>
@@ -323,12 +369,13 @@ function Quantity({
         type="button"
         data-repeats
         aria-label={`One ${name} less`}
-        onClick={() => onChange(quantity - 1)}
+        onClick={() => (quantity === 1 ? replaceButtons(0) : onChange(quantity - 1))}
       >
         −
       </button>
       <b>{quantity}</b>
       <button
+        ref={adder}
         type="button"
         data-repeats
         aria-label={`One ${name} more`}

@@ -11,8 +11,10 @@ import {
   linkFrom,
   selectionOf,
   type TableLayout,
+  whyNotComparable,
 } from '../table-statements.js';
 import { cellOfSql, type Row } from '../cells.js';
+import { withTable } from '../current-row.js';
 import type { ChosenRow } from '../row-inputs.js';
 import { readPage } from '../table-pages.js';
 import type { Cluster } from './cluster.js';
@@ -23,7 +25,6 @@ import { Problems } from './problems.js';
 import { ALL_ROWS, type Navigation } from './use-place.js';
 import { useReading } from './use-reading.js';
 import type { Statement } from './use-statement.js';
-import { useStored } from './use-stored.js';
 
 const PAGE_ROWS = 25;
 
@@ -37,17 +38,17 @@ interface TablesProps extends Navigation {
 export function TablesView({ cluster, client, place, go, statement, onUse }: TablesProps) {
   const { table: chosen, showsSql, filters, sorting } = place;
   const [refreshes, refresh] = useReducer((count: number) => count + 1, 0);
-  const [sql, setSql] = useStored('statement');
   const open = (link: Link): void => go({ ...ALL_ROWS, ...link, showsSql: false });
   // A migration can change the list.
-  const { value: tables, problem } = useReading(
+  const { value: layouts, problem } = useReading(
     cluster,
     async () => layoutsIn(await runSql(client)),
     [refreshes],
   );
-  const names = tables?.map(({ name }) => name) ?? [];
+  const tables = layouts ?? [];
+  const names = tables.map(({ name }) => name);
   const counts = useReading(cluster, () => countRows(client, names), [names, refreshes]).value;
-  const table = tables?.find(({ name }) => name === chosen) ?? tables?.[0];
+  const table = tables.find(({ name }) => name === chosen) ?? tables[0];
   if (table === undefined) {
     return (
       <section class="tables" aria-label="Tables">
@@ -79,16 +80,16 @@ export function TablesView({ cluster, client, place, go, statement, onUse }: Tab
       {showsSql ? (
         <SqlView
           statement={statement}
-          sql={sql ?? `${selectionOf(table, filters, sorting)} LIMIT 100`}
-          onInput={setSql}
-          onUse={(values) => onUse({ values })}
+          selection={`${selectionOf(table, filters, sorting)} LIMIT 100`}
+          isFiltered={sorting !== null || filters.some(({ text }) => text !== '')}
+          onUse={(row) => onUse(withTable(row, tables))}
         />
       ) : (
         <TableView
           key={table.name}
           {...{ cluster, client, place, go, table, refreshes }}
           onRefresh={() => refresh(null)}
-          onUse={(values) => onUse({ values, table, tables: tables ?? [] })}
+          onUse={(values) => onUse({ values, table, tables })}
           onOpen={open}
         />
       )}
@@ -138,6 +139,7 @@ function TableView(props: TableProps) {
         filters={filters}
         onApply={(applied) => go({ filters: applied, offsets: [0] })}
       />
+      <Problems texts={filters.map((filter) => whyNotComparable(table, filter))} />
       <Problems texts={[problem, ...(answer?.warnings ?? [])]} />
       <RowsView
         key={offset}

@@ -1,29 +1,25 @@
-/** Follows the row that fills the form, so that an update does not undo another user's change of an untouched field. */
+/** Follows the row that fills the form, so that an update does not undo another change of an untouched field. */
 
+import { useEffect, useState } from 'preact/hooks';
 import { runSql } from '../../../client/admin/sql.js';
-import { cellOfSql, type Row } from '../cells.js';
-import { type ChosenRow, rereadingOf } from '../row-inputs.js';
+import { asChosen, type CurrentRow, readAgain } from '../current-row.js';
+import type { ChosenRow } from '../row-inputs.js';
 import type { Cluster } from './cluster.js';
-import { useReading } from './use-reading.js';
+import { keepReading } from './use-reading.js';
 
-/** A removed row keeps the values with which it was chosen. */
+/** Returns the row as it was last read, and a function that reads it at once. */
 export function useCurrentRow(
   cluster: Cluster,
   row: ChosenRow | null,
-): { readonly values: Row | null; readonly isRemoved: boolean } {
-  const sql = row && rereadingOf(row);
-  const read = async (signal: AbortSignal): Promise<Row[] | null> => {
-    if (sql === null || row?.table === undefined || cluster.client === null) return null;
-    const { table } = row;
-    const { columns, rows } = await runSql(cluster.client, sql, { signal });
-    const types = columns.map((column) => table.types[table.columns.indexOf(column)]);
-    return rows.map((cells) =>
-      Object.fromEntries(
-        columns.map((column, at) => [column, cellOfSql(cells[at] ?? null, types[at]).value]),
-      ),
-    );
+): [CurrentRow | null, () => Promise<CurrentRow | null>] {
+  const { client } = cluster;
+  const [latest, setLatest] = useState<{ row: ChosenRow; current: CurrentRow } | null>(null);
+  const read = async (signal?: AbortSignal): Promise<CurrentRow | null> => {
+    if (row === null || client === null) return null;
+    const current = await readAgain(row, (sql) => runSql(client, sql, { signal }), signal);
+    if (!signal?.aborted) setLatest({ row, current });
+    return current;
   };
-  const { value, isLoading } = useReading(cluster, read, [sql, row?.values]);
-  const found = isLoading ? null : value;
-  return { values: found?.[0] ?? row?.values ?? null, isRemoved: found?.length === 0 };
+  useEffect(() => (row === null ? undefined : keepReading(cluster, read)), [client, row]);
+  return [latest?.row === row ? latest.current : row && asChosen(row), read];
 }

@@ -21,45 +21,69 @@ function inputKeyOf([name, field]: Part, definitions: unknown): string {
 }
 
 interface Inputs {
-  readonly read: (part: Part) => Input;
+  /** Takes the untouched fields from `values`, which are by default the row's shown values. */
+  readonly read: (part: Part, values?: Row | null) => Input;
   readonly write: (part: Part, input: Input) => void;
   /** Whether the row has a value that this field can hold. */
   readonly isInRow: (part: Part) => boolean;
+  /** Whether the field shows the row's value, and not what the user has typed. */
+  readonly followsRow: (part: Part) => boolean;
+  /** Lets saved fields follow their row again, unless the user has changed them since this render. */
+  readonly release: (parts: readonly Part[]) => void;
+  readonly editsRow: boolean;
 }
 
-/** `values` are the current values of the chosen row. */
+/** An input, and the row over which the user has typed it. */
+interface Typed {
+  readonly input: Input;
+  readonly row: ChosenRow | null;
+}
+
+/** `shownValues` are the current values of the chosen row. */
 export function useInputs(
   { client, api }: Cluster,
   operation: OperationDescription | undefined,
   row: ChosenRow | null,
-  values: Row | null,
+  shownValues: Row | null,
 ): Inputs {
-  /** Each input remembers the row over which it was typed, so that only a later row replaces it. */
-  const [inputs, setInputs] = useState<
-    ReadonlyMap<string, { input: Input; row: ChosenRow | null }>
-  >(new Map());
+  const [typed, setTyped] = useState<ReadonlyMap<string, Typed>>(new Map());
   const saved = useSavedDetails(client, operation);
-  const keyOf = (part: Part): string => inputKeyOf(part, api?.components.schemas);
-  const isInRow = ([name, field]: Part): boolean => {
+  const sharedKeyOf = (part: Part): string => inputKeyOf(part, api?.components.schemas);
+  /** An edit of a row counts only for its operation. Otherwise a query's key would redirect the update. */
+  const editKeyOf = (part: Part): string =>
+    row === null ? sharedKeyOf(part) : `${operation?.name} ${sharedKeyOf(part)}`;
+  const editOf = (part: Part): Typed | undefined => {
+    const edit = typed.get(editKeyOf(part));
+    return edit?.row === row ? edit : undefined;
+  };
+  const isInRow = ([name, field]: Part, values = shownValues): boolean => {
     const value = valueIn(values ?? {}, name);
     return value === null || inputOf(field, value) !== undefined;
   };
   const editsRow =
     operation?.kind === 'update' &&
-    operation.arguments.some(({ name }) => valueIn(values ?? {}, name) !== undefined);
-  const read = (part: Part): Input => {
+    operation.arguments.some(({ name }) => valueIn(shownValues ?? {}, name) !== undefined);
+  const read = (part: Part, values = shownValues): Input => {
     const [name, field] = part;
-    const typed = inputs.get(keyOf(part));
-    if (typed?.row === row) return typed.input;
-    if (isInRow(part)) return inputOf(field, valueIn(values ?? {}, name));
+    const edit = editOf(part);
+    if (edit !== undefined) return edit.input;
+    if (isInRow(part, values)) return inputOf(field, valueIn(values ?? {}, name));
     // An example, or the input for another row, would overwrite this row's data. A checkbox has no empty state.
     if (editsRow) return field.kind === 'checkbox' && field.isRequired ? 'false' : undefined;
-    if (typed !== undefined) return typed.input;
+    const shared = typed.get(sharedKeyOf(part));
+    if (shared !== undefined) return shared.input;
     return inputOf(field, valueIn(saved ?? {}, name)) ?? exampleOf(client?.service ?? '', part);
   };
   const write = (part: Part, input: Input): void =>
-    setInputs((now) => new Map(now).set(keyOf(part), { input, row }));
-  return { read, write, isInRow };
+    setTyped((now) =>
+      new Map(now).set(sharedKeyOf(part), { input, row }).set(editKeyOf(part), { input, row }),
+    );
+  const release = (parts: readonly Part[]): void => {
+    const released = new Set(parts.filter((part) => isInRow(part)).map(editOf));
+    setTyped((now) => new Map([...now].filter(([, edit]) => !released.has(edit))));
+  };
+  const followsRow = (part: Part): boolean => isInRow(part) && editOf(part) === undefined;
+  return { read, write, isInRow, followsRow, release, editsRow };
 }
 
 /** Returns the user's details while the form shows the food shop's `checkout`. */
@@ -84,9 +108,10 @@ function useSavedDetails(
   return details;
 }
 
-/** Holds the chosen film, which is at first the first film of the service. */
+/** Holds the chosen film, which is at first the first film of the service. Each operation begins with the row's film. */
 export function useFilm(
   client: PageClient | null,
+  operation: OperationDescription | undefined,
   row: ChosenRow | null,
 ): [FilmChoice, (choice: FilmChoice) => void] {
   const [first, setFirst] = useState<FilmChoice>({ movieId: '', title: '' });
@@ -105,6 +130,6 @@ export function useFilm(
     void findFilms(client, 'movie', { movieId }).then(([film]) => {
       if (typeof film === 'object') setChosen((now) => (now === untitled ? choiceOf(film) : now));
     });
-  }, [row]);
+  }, [row, operation?.name]);
   return [chosen ?? first, setChosen];
 }

@@ -1,14 +1,19 @@
 /** Runs the user's read-only statement. The statement outlasts its view, so that the user can work on meanwhile. */
 
 import { useEffect, useState } from 'preact/hooks';
-import { ERROR_CODES, thrownText } from '../../../base/errors.js';
+import { ERROR_CODES } from '../../../base/errors.js';
 import type { SqlAnswer } from '../../../base/sql-query.js';
 import { HearsayError, type PageClient } from '../../../browser.js';
 import { needsMoreTime, runSql } from '../../../client/admin/sql.js';
+import type { Row } from '../cells.js';
+import { rowsIn } from '../current-row.js';
+import { isOverdue, problemOf } from './problems.js';
 import { rowCount } from './rows-view.js';
 
 interface Outcome {
   readonly answer?: SqlAnswer;
+  /** Repeats the statement of the answer. */
+  readonly readResult?: (signal?: AbortSignal) => Promise<Row[]>;
   readonly problem?: string;
   readonly note?: string;
   readonly mayGetMoreTime?: boolean;
@@ -28,7 +33,9 @@ export interface Statement {
 
 /** With more time for the statement, the request also waits longer for a slow or busy replica. */
 const isOutOfTime = (error: unknown): boolean =>
-  needsMoreTime(error) || (error instanceof HearsayError && ERROR_CODES[error.code].retriable);
+  needsMoreTime(error) ||
+  isOverdue(error) ||
+  (error instanceof HearsayError && ERROR_CODES[error.code].retriable);
 
 export function useStatement(client: PageClient | null): Statement {
   const [outcome, setOutcome] = useState<Outcome>({});
@@ -40,15 +47,18 @@ export function useStatement(client: PageClient | null): Statement {
     if (running !== null || client === null) return;
     const [stopper, beganMs] = [new AbortController(), performance.now()];
     setRunning({ stopper, beganMs });
-    setOutcome(({ answer }) => (answer ? { answer } : {}));
+    setOutcome(({ answer, readResult }) => (answer && readResult ? { answer, readResult } : {}));
     try {
       const answer = await runSql(client, sql, { queryMs, signal: stopper.signal });
       const count = `${answer.truncated ? 'only the first ' : ''}${rowCount(answer.rows.length)}`;
-      setOutcome({ answer, note: `${count}, ${Math.round(performance.now() - beganMs)} ms` });
+      const note = `${count}, ${Math.round(performance.now() - beganMs)} ms`;
+      const readResult = (signal?: AbortSignal) =>
+        runSql(client, sql, { queryMs, signal }).then(rowsIn);
+      setOutcome({ answer, readResult, note });
     } catch (error) {
       const mayGetMoreTime = queryMs === undefined && isOutOfTime(error);
       if (stopper.signal.aborted) setOutcome({ note: 'You cancelled the statement.' });
-      else setOutcome({ problem: thrownText(error), mayGetMoreTime });
+      else setOutcome({ problem: problemOf(error), mayGetMoreTime });
     }
     setRunning(null);
   };
