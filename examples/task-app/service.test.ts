@@ -21,6 +21,7 @@ const workload: Workload<typeof service> = {
       { user, operation: 'restore', args: { list, id } },
       { user, operation: 'purge', args: { list, id } },
       { user, operation: 'take', args: { list, id } },
+      { user, operation: 'release', args: { list, id } },
       { user, operation: 'rename', args: { nickname: random.pick(['ace', 'bee']) } },
     ]);
   },
@@ -75,6 +76,9 @@ test('one of two users gets a task, and a nickname is unique', async () => {
   await expect(bob.update('rename', { nickname: 'Ace' })).rejects.toMatchObject({
     issues: [{ path: ['nickname'], message: 'is already taken' }],
   });
+  await ann.update('join', {});
+  await bob.query('people');
+  await expect(bob.update('rename', { nickname: 'Ann' })).rejects.toThrow('login name');
 });
 
 test('only its members read a list, and only a known user becomes a member', async () => {
@@ -96,7 +100,16 @@ test('only its members read a list, and only a known user becomes a member', asy
   expect((await bob.query('myLists')).value).toEqual([{ list, name: 'Home' }]);
   expect((await bob.query('list', { list })).value).toMatchObject([{ title: 'Milk' }]);
 
+  // Bob may release and remove Ann's task only once she has left.
+  await ann.update('take', { list, id: 'a' });
+  await expect(bob.update('release', { list, id: 'a' })).rejects.toThrow('Another member');
+  await expect(bob.update('remove', { list, id: 'a' })).rejects.toThrow('Only its author');
   await bob.update('dismiss', { list, user: 'ann' });
+  await bob.update('release', { list, id: 'a' });
+  await bob.update('remove', { list, id: 'a' });
+  expect((await bob.query('list', { list })).value).toMatchObject([
+    { assignee: null, removed: true },
+  ]);
   expect((await ann.query('myLists')).value).toEqual([]);
   await expect(ann.query('list', { list })).rejects.toThrow('not shared');
   await expect(bob.update('dismiss', { list, user: 'bob' })).rejects.toThrow('last member');

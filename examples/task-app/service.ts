@@ -28,6 +28,8 @@ export const REASONS = {
   notAuthor: 'Only its author can remove a task.',
   removed: 'This task was removed.',
   taken: 'This task is already taken.',
+  notAssignee: 'Another member has taken this task.',
+  loginName: "This nickname is another user's login name.",
 };
 
 /** `title` only lets the page name the task if the update is refused, perhaps because the task is gone. */
@@ -51,7 +53,7 @@ const { tables, kysely, all, get } = withKysely({
         added: z.string(),
         done: z.boolean().default(false),
         assignee: z.string().nullable().default(null),
-        // A removed task stays for a moment, so that an undo also brings back its photo and stars.
+        // A removed task stays until it is purged, so that an undo also brings back its photo and stars.
         removed: z.boolean().default(false),
       },
     },
@@ -80,6 +82,12 @@ function isMember(db: Database, list: string, user: string) {
 
 const membersOf = (db: Database, list: string) =>
   all(db, kysely.selectFrom('members').select('user').where('list', '=', list).orderBy('user'));
+
+/** Returns whether `user` may act for a task's author or assignee. Any member stands in for a user who has left. */
+function rightsOf(db: Database, list: string, user: string) {
+  const members = new Set(membersOf(db, list).map((each) => each.user));
+  return (owner: string) => owner === user || (list !== COMMON_LIST && !members.has(owner));
+}
 
 const usersWithNicknames = kysely
   .selectFrom('users')
@@ -139,10 +147,11 @@ export const service = defineService({
         ),
     },
     list: {
-      about: "The tasks of a list, with the caller's stars and removed tasks",
+      about: "The tasks of a list, with the caller's stars and rights",
       args: z.object({ list }),
-      run: (db, { list }, { user }) =>
-        all(
+      run(db, { list }, { user }) {
+        const actsFor = rightsOf(db, list, user);
+        const tasks = all(
           db,
           kysely
             .selectFrom('tasks')
@@ -158,9 +167,16 @@ export const service = defineService({
             .select(['id', 'title', 'author', 'done', 'starred', 'assignee', 'photo', 'thumbnail'])
             .select('removed')
             .where('tasks.list', '=', list)
-            .where((eb) => eb('removed', '=', false).or('author', '=', user))
             .orderBy('added'),
-        ),
+        );
+        return tasks
+          .map((task) => ({
+            ...task,
+            mayRemove: actsFor(task.author),
+            mayRelease: task.assignee !== null && actsFor(task.assignee),
+          }))
+          .filter(({ removed, mayRemove }) => !removed || mayRemove);
+      },
     },
     members: {
       about: 'The users who share a list',
@@ -295,13 +311,30 @@ export const service = defineService({
         return db.patch('tasks', { list, id }, { assignee: user });
       },
     },
+    release: {
+      about: 'Give up a task that you, or a former member, have taken',
+      ordering: 'forced',
+      predict: true,
+      args: ofTask,
+      apply(db, { list, id }, { user }) {
+        const task = taskOf(db, { list, id });
+        if (!task) return refuse(REASONS.removed);
+        const actsFor = rightsOf(db, list, user);
+        if (task.assignee && !actsFor(task.assignee)) return refuse(REASONS.notAssignee);
+        return db.patch('tasks', { list, id }, { assignee: null });
+      },
+    },
     rename: {
       about: 'Choose a nickname that nobody else has',
       ordering: 'forced',
       predict: true,
       args: z.object({ nickname }),
-      apply: (db, { nickname }, { user, timeMs }) =>
-        db.put('people', { user, nickname, chosenAtMs: timeMs }),
+      apply(db, { nickname }, { user, timeMs }) {
+        const others = all(db, kysely.selectFrom('users').select('user').where('user', '!=', user));
+        if (others.some((other) => other.user.toLowerCase() === nickname))
+          return refuse(REASONS.loginName);
+        return db.put('people', { user, nickname, chosenAtMs: timeMs });
+      },
     },
   },
   authorize(db, { call, user }) {
@@ -319,6 +352,8 @@ export const service = defineService({
     )
       return undefined;
     const task = taskOf(db, call.args);
-    return task && task.author !== user ? refuse(REASONS.notAuthor) : undefined;
+    if (task === undefined || task.author === user) return undefined;
+    const actsFor = rightsOf(db, call.args.list, user);
+    return call.operation !== 'add' && actsFor(task.author) ? undefined : refuse(REASONS.notAuthor);
   },
 });

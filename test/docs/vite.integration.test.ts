@@ -8,6 +8,7 @@ import { dirname, extname, join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { expect } from 'chai';
 import type { Browser, Page } from 'playwright-core';
+import { connect, createToken } from '../../src/index.js';
 import { unverifiedClaims } from '../../src/platform/access/tokens.js';
 import { problemAt } from '../../src/tools/cli/ports.js';
 import { until } from '../tools/cli/hearsay-process.js';
@@ -157,9 +158,7 @@ describe('the application of `hearsay new --app`', () => {
     await page.getByText('Log out').click();
     await logIn('ann');
     await page.getByText('Star', { exact: true }).waitFor();
-    await page.getByText('Remove').click();
-    await page.getByText('“Milk” was not saved. Only its author can remove a task.').waitFor();
-    await page.getByLabel('Milk').waitFor();
+    expect(await page.getByText('Remove').count()).to.equal(0);
     await project.typeFrom(RECIPE, 'npx hearsay sql');
   });
 
@@ -176,8 +175,19 @@ describe('the application of `hearsay new --app`', () => {
   });
 
   it('shows a refused edit, saves its text, and sends it again', async () => {
+    const token = await createToken({ keyFile: project.path('dev.key'), user: 'rival' });
+    await using rival = await connect(`ws://127.0.0.1:${portFor(7100)}`, { token });
+    const [milk] = (await rival.query('list', { list: 'everyone' })).value as { id: string }[];
+    const task = { list: 'everyone', id: milk?.id };
+    // The page must not learn of the rival before the click.
+    await page.route('**/auth/token', (route) => route.abort());
+    await page.reload();
+    await page.getByText('Take').click();
+    await rival.update('take', task);
+    await page.unrouteAll();
+    await page.getByText('“Milk” was not saved. This task is already taken.').waitFor();
     await page.getByText('Details').click();
-    await page.getByText(/remove \{\s+"list"/).waitFor();
+    await page.getByText(/take \{\s+"list"/).waitFor();
     const [file] = await Promise.all([
       page.waitForEvent('download'),
       page.getByText('Save the text').click(),
@@ -188,6 +198,7 @@ describe('the application of `hearsay new --app`', () => {
     await sendUpdate(page, () => page.getByText('Retry').click());
     await page.getByText('Dismiss').click();
     await page.getByText('Not saved').waitFor({ state: 'detached' });
+    await rival.update('release', task);
   });
 
   it('queues no photo of a wrong type or size', async () => {
@@ -249,8 +260,8 @@ describe('the application of `hearsay new --app`', () => {
   it('reloads a changed service and a changed page, and keeps the data', async () => {
     edit('service.ts', "'title', 'author'", "'title', 'title as author'");
     await page.locator('small', { hasText: 'Milk' }).waitFor();
-    edit('page/list.tsx', '>Remove<', '>Delete<');
-    await page.getByText('Delete').waitFor();
+    edit('page/photo.tsx', '>Photo<', '>Picture<');
+    await page.getByText('Picture').waitFor();
     await page.close();
     await stop();
   });
@@ -290,7 +301,7 @@ describe('the application of `hearsay new --app`', () => {
     const buffer = await page.screenshot();
     await stop();
     await enter('New list', 'Garden');
-    await page.getByText('Shared by bob').waitFor();
+    await page.getByText('Shared by bee (bob)').waitFor();
     for (const title of ['Seeds', 'Spade']) await enter('New task', title);
     await page
       .locator('[type=file]')
@@ -302,7 +313,7 @@ describe('the application of `hearsay new --app`', () => {
     await page.getByRole('link', { name: 'Everyone' }).click();
     await page.reload();
     await link.click();
-    await page.getByText('Shared by ann, bob').waitFor();
+    await page.getByText('Shared by ace (ann), bee (bob)').waitFor();
     await page.locator('li img').waitFor();
     await serveBuild();
     await allSent();
@@ -404,7 +415,7 @@ describe('the application of `hearsay new --app`', () => {
   });
 
   it('keeps its build while the host lacks a file of the next build', async () => {
-    edit('page/list.tsx', '>Delete<', '>Discard<');
+    edit('page/photo.tsx', '>Picture<', '>Image<');
     await project.type(
       'npx vite build --outDir ../next && rm next/assets/*.js && cp -r next/. dist',
     );
@@ -414,7 +425,7 @@ describe('the application of `hearsay new --app`', () => {
     })`);
     expect(state).to.equal('redundant');
     await page.reload();
-    await page.getByText('Delete').first().waitFor();
+    await page.getByText('Picture').first().waitFor();
     await page.getByText('could not store the latest version').waitFor();
   });
 

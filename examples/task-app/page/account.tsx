@@ -25,15 +25,29 @@ addEventListener('storage', ({ key }) => {
 });
 
 /** Resolves with null if the login server is unreachable. */
-const post = (path: string, fields = {}) =>
-  fetch(path, { method: 'POST', body: JSON.stringify(fields) }).catch(() => null);
+const post = (path: string, fields = {}, signal: AbortSignal | null = null) =>
+  fetch(path, { method: 'POST', body: JSON.stringify(fields), signal }).catch(() => null);
+
+/** A login in any tab aborts the logout, which would otherwise end the new session. */
+let logout = new AbortController();
+onUserChange(() => storedUser() && logout.abort());
 
 /** A logout without a network cannot end the session, so the page repeats the request. */
 async function endSession() {
-  if (storedUser() || (await post('/auth/logout'))?.ok) return;
-  setTimeout(() => void endSession(), 2000);
+  logout.abort();
+  logout = new AbortController();
+  const { signal } = logout;
+  while (!signal.aborted && !storedUser() && !(await post('/auth/logout', {}, signal))?.ok)
+    await new Promise((resolve) => setTimeout(resolve, 2000));
 }
 void endSession();
+
+function whyLoginFailed(response: Response | null) {
+  if (response === null) return 'The server cannot be reached. Check your network, and try again.';
+  if (response.status === 401) return 'The name or the password is wrong.';
+  if (response.status === 429) return 'There were too many attempts. Wait a minute, and try again.';
+  return `The login server has failed with status ${response.status}. Try again later.`;
+}
 
 function Login({ hasExpired }: { hasExpired: boolean }) {
   const [isBusy, setIsBusy] = useState(false);
@@ -48,11 +62,12 @@ function Login({ hasExpired }: { hasExpired: boolean }) {
     const { user, password } = fields as { user: string; password: string };
     setIsBusy(true);
     setProblem(null);
+    logout.abort();
     const response = await post('/auth/login', { user: user.trim(), password });
     setIsBusy(false);
-    if (response?.ok) setUser(user.trim());
-    else if (response?.status === 401) setProblem('The name or the password is wrong.');
-    else setProblem('The server cannot be reached. Check your network, and try again.');
+    if (response?.ok) return setUser(user.trim());
+    setProblem(whyLoginFailed(response));
+    void endSession();
   }
   return (
     <form onSubmit={(event) => void logIn(event)}>

@@ -1,46 +1,31 @@
-import { useEffect } from 'react';
+import type { OperationsOf } from 'hearsay/offline';
+import type { service } from '../service.ts';
+import { useNameOf } from './people.ts';
 import { Photo } from './photo.tsx';
 import { reasonIn } from './refusals.tsx';
 import { useQuery, useUpdate } from './store.ts';
 import { newId, TextForm } from './text-form.tsx';
 
-const UNDO_MS = 15_000;
-
 export function List({ list }: { list: string }) {
   const { value: tasks = [], error, isMissing } = useQuery('list', { list });
-  const { value: people = [] } = useQuery('people');
-  const [mark, star, remove] = [useUpdate('mark'), useUpdate('star'), useUpdate('remove')];
-  const take = useUpdate('take');
+  const [remove, restore] = [useUpdate('remove'), useUpdate('restore')];
+  const nameOf = useNameOf();
   return (
     <ul>
       {error && <li role="alert">{reasonIn(error.message) ?? 'This list cannot be shown.'}</li>}
       {isMissing && (
         <li role="alert">The tasks are not on this device. Connect to download them.</li>
       )}
-      {tasks.map(({ id, title, author, done, starred, photo, thumbnail, assignee, removed }) => {
-        const task = { list, id, title };
-        if (removed) return <Removed key={id} {...task} />;
+      {tasks.map((row) => {
+        const task = { list, id: row.id, title: row.title };
         return (
-          <li key={id}>
-            <label>
-              <input
-                type="checkbox"
-                checked={done}
-                onChange={() => void mark({ ...task, done: !done })}
-              />
-              {title}
-            </label>
-            <small>{author}</small>
-            {assignee ? (
-              <small>→ {people.find(({ user }) => user === assignee)?.nickname ?? assignee}</small>
-            ) : (
-              <button onClick={() => void take(task)}>Take</button>
+          <li key={row.id} className={row.removed ? 'removed' : undefined}>
+            {row.removed ? <Removed task={task} /> : <Task task={task} row={row} nameOf={nameOf} />}
+            {row.mayRemove && (
+              <button onClick={() => void (row.removed ? restore(task) : remove(task))}>
+                {row.removed ? 'Undo' : 'Remove'}
+              </button>
             )}
-            <Photo task={task} photo={photo} thumbnail={thumbnail} />
-            <button onClick={() => void star({ ...task, starred: !starred })}>
-              {starred ? '★ Starred' : 'Star'}
-            </button>
-            <button onClick={() => void remove(task)}>Remove</button>
           </li>
         );
       })}
@@ -48,18 +33,51 @@ export function List({ list }: { list: string }) {
   );
 }
 
-/** Holds the place of a removed task for its author, and then deletes the task. */
-function Removed({ list, id, title }: { list: string; id: string; title: string }) {
-  const [restore, purge] = [useUpdate('restore'), useUpdate('purge')];
-  useEffect(() => {
-    const timer = setTimeout(() => void purge({ list, id, title }), UNDO_MS);
-    return () => clearTimeout(timer);
-  }, [purge, list, id, title]);
+interface TaskProps {
+  task: { list: string; id: string; title: string };
+  row: OperationsOf<typeof service>['queries']['list']['value'][number];
+  nameOf: (user: string) => string;
+}
+
+function Task({ task, row, nameOf }: TaskProps) {
+  const { author, done, starred, assignee, mayRelease, photo, thumbnail } = row;
+  const [mark, star] = [useUpdate('mark'), useUpdate('star')];
+  const [take, release] = [useUpdate('take'), useUpdate('release')];
   return (
-    <li className="removed">
-      <button onClick={() => void restore({ list, id, title })}>Undo</button>
-      <small>You have removed “{title}”.</small>
-    </li>
+    <>
+      <label>
+        <input
+          type="checkbox"
+          checked={done}
+          onChange={() => void mark({ ...task, done: !done })}
+        />
+        {task.title}
+      </label>
+      <small>{nameOf(author)}</small>
+      {assignee && <small>→ {nameOf(assignee)}</small>}
+      {/* One button does both, and so keeps the keyboard's focus. */}
+      {(!assignee || mayRelease) && (
+        <button onClick={() => void (assignee ? release(task) : take(task))}>
+          {assignee ? 'Release' : 'Take'}
+        </button>
+      )}
+      <Photo task={task} photo={photo} thumbnail={thumbnail} />
+      <button onClick={() => void star({ ...task, starred: !starred })}>
+        {starred ? '★ Starred' : 'Star'}
+      </button>
+    </>
+  );
+}
+
+/** No timer deletes a removed task, because an offline device may have restored it. */
+function Removed({ task }: Pick<TaskProps, 'task'>) {
+  const purge = useUpdate('purge');
+  const question = `Delete “${task.title}” with its photo and stars? You cannot undo this.`;
+  return (
+    <>
+      <small>“{task.title}” is removed.</small>
+      <button onClick={() => confirm(question) && void purge(task)}>Delete for good</button>
+    </>
   );
 }
 

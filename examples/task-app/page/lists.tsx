@@ -1,6 +1,7 @@
 import { useSyncExternalStore } from 'react';
 import { COMMON_LIST, REASONS } from '../service.ts';
-import { useQuery, useStore, useUpdate } from './store.ts';
+import { useNameOf, useUsersCalled } from './people.ts';
+import { useQuery, useStatus, useStore, useUpdate } from './store.ts';
 import { newId, TextForm } from './text-form.tsx';
 
 function onHashChange(listener: () => void) {
@@ -50,28 +51,36 @@ export function MyLists() {
 
 export function Members({ list }: { list: string }) {
   const { value: members } = useQuery('members', list === COMMON_LIST ? 'skip' : { list });
-  const { value: people = [] } = useQuery('people');
+  const [nameOf, usersCalled] = [useNameOf(), useUsersCalled()];
+  const hasUnsentPhoto = useStatus().files?.unsent.some(({ key }) => key['list'] === list);
   const me = useStore()?.user;
   const [invite, dismiss] = [useUpdate('invite'), useUpdate('dismiss')];
   if (members === undefined) return null;
   function problemOf(name: string) {
-    if (members?.some(({ user }) => user === name)) return `${name} is a member already.`;
-    return people.some(({ user }) => user === name) ? null : REASONS.unknownUser;
+    const [guest, ...others] = usersCalled(name);
+    if (guest === undefined) return REASONS.unknownUser;
+    if (others.length > 0) return `Type the exact login name: ${[guest, ...others].join(' or ')}.`;
+    return members?.some(({ user }) => user === guest)
+      ? `${nameOf(guest)} is a member already.`
+      : null;
   }
   async function leave(user: string) {
-    if (!confirm('Leave this list? Only a member can invite you again.')) return;
+    const loss = hasUnsentPhoto
+      ? 'A photo is not sent yet, and will not arrive if you leave. '
+      : '';
+    if (!confirm(`${loss}Leave this list? Only a member can invite you again.`)) return;
     await dismiss({ list, user });
     location.hash = linkTo(COMMON_LIST);
   }
   return (
     <section>
-      <p>Shared by {members.map(({ user }) => user).join(', ')}</p>
+      <p>Shared by {members.map(({ user }) => nameOf(user)).join(', ')}</p>
       <TextForm
         placeholder="Colleague"
         action="Invite"
         maxLength={64}
         problemOf={problemOf}
-        onText={(user) => invite({ list, user })}
+        onText={(name) => invite({ list, user: usersCalled(name)[0] ?? name })}
       />
       {members.length > 1 && (
         <p className="buttons">
@@ -84,10 +93,10 @@ export function Members({ list }: { list: string }) {
               <button
                 key={user}
                 onClick={() =>
-                  confirm(`Remove ${user} from this list?`) && void dismiss({ list, user })
+                  confirm(`Remove ${nameOf(user)} from this list?`) && void dismiss({ list, user })
                 }
               >
-                Remove {user}
+                Remove {nameOf(user)}
               </button>
             ),
           )}

@@ -29,9 +29,18 @@ async function thumbnailOf(photo: File): Promise<Blob> {
   return canvas.convertToBlob({ type: 'image/webp', quality: 0.8 });
 }
 
+const TRANSFER_TEXTS = {
+  loading: 'Loading the photo…',
+  unsent: 'Photo not sent yet',
+  awaited: 'Photo still on its author’s device',
+  offline: 'Connect to see the photo',
+  failed: 'The photo cannot be loaded',
+};
+
 function Transfer({ state, progress, error }: ReturnType<typeof useFile>) {
-  if (progress !== null) return <progress value={progress} />;
-  return state !== 'none' && state !== 'ready' && <em title={error?.message}>{state}</em>;
+  if (progress !== null) return <progress value={progress} aria-label="Transfer of the photo" />;
+  if (state === 'none' || state === 'ready') return null;
+  return <em title={error?.message}>{TRANSFER_TEXTS[state]}</em>;
 }
 
 interface PhotoProps {

@@ -1,9 +1,9 @@
 import type { FailedUpdate, OperationsOf } from 'hearsay/offline';
 import { REASONS, type service } from '../service.ts';
-import { nicknameIssue } from './nickname.tsx';
 import { useQuery, useStatus, useStore } from './store.ts';
 
-type Failed = FailedUpdate<OperationsOf<typeof service>>;
+/** nickname.tsx shows the refusals of `rename`. */
+type Failed = Exclude<FailedUpdate<OperationsOf<typeof service>>, { operation: 'rename' }>;
 
 /** Finds the service's own sentence in an error. Any other message is for developers. */
 export const reasonIn = (message: string) =>
@@ -13,8 +13,6 @@ function actionOf(update: Failed): string {
   switch (update.operation) {
     case 'join':
       return 'Your registration';
-    case 'rename':
-      return `The nickname “${update.args.nickname}”`;
     case 'create':
       return `The new list “${update.args.name}”`;
     case 'invite':
@@ -63,8 +61,7 @@ function Refusal({ update }: { update: Failed }) {
 }
 
 export function Refusals() {
-  // The nickname's form shows its own refusals.
-  const failed = useStatus().failed.filter((update) => !nicknameIssue(update));
+  const failed = useStatus().failed.filter((update) => update.operation !== 'rename');
   const store = useStore();
   // An edit of a refused task needs that task, so the order matters.
   async function retryAll() {

@@ -1,18 +1,36 @@
+import { useOpenList } from './lists.tsx';
+import { NicknameRefusal } from './nickname.tsx';
 import { Refusals } from './refusals.tsx';
-import { useStatus } from './store.ts';
+import { RefusedPhotos, useRefusedFiles } from './refused-photos.tsx';
+import { useQuery, useStatus } from './store.ts';
 
 export const changes = (count: number) => (count === 1 ? '1 change' : `${count} changes`);
 
-/** Counts the updates and files that only this device has. */
+/** Counts the updates and files that this device has yet to send. */
 export function useUnsent() {
   const { pending, files } = useStatus();
-  return pending.length + (files?.unsent.length ?? 0);
+  return pending.length + (files?.unsent.length ?? 0) - useRefusedFiles().length;
 }
 
-function stateOf(connection: ReturnType<typeof useStatus>['connection'], unsent: number) {
+/** A connection opens before the rows arrive, which takes a while over a slow link. */
+function useIsLoading() {
+  const shown = [
+    useQuery('myLists'),
+    useQuery('list', { list: useOpenList() }),
+    useQuery('people'),
+  ];
+  return shown.some(({ guarantee, error }) => !error && (guarantee ?? 'cached') === 'cached');
+}
+
+function stateOf(
+  connection: ReturnType<typeof useStatus>['connection'],
+  unsent: number,
+  isLoading: boolean,
+) {
   switch (connection) {
     case 'connected':
-      return unsent === 0 ? 'Up to date' : `Saving ${changes(unsent)}…`;
+      if (unsent > 0) return `Saving ${changes(unsent)}…`;
+      return isLoading ? 'Loading…' : 'Up to date';
     case 'offline':
       return unsent === 0 ? 'Offline' : `Offline, with ${changes(unsent)} to send`;
     case 'unauthorized':
@@ -26,18 +44,26 @@ function stateOf(connection: ReturnType<typeof useStatus>['connection'], unsent:
 export function Status() {
   const { connection, error } = useStatus();
   const unsent = useUnsent();
+  const isLoading = useIsLoading();
+  const isAboutPhoto = useRefusedFiles().some((file) => file.error === error);
   return (
     <header>
       <p role="status" className={connection}>
-        {stateOf(connection, unsent)}
+        {stateOf(connection, unsent, isLoading)}
       </p>
       {error && connection !== 'unauthorized' && (
-        <details>
+        <details hidden={isAboutPhoto}>
           <summary role="alert">Some changes may not be saved.</summary>
           <pre>{error.message}</pre>
         </details>
       )}
-      {connection !== 'unauthorized' && <Refusals />}
+      {connection !== 'unauthorized' && (
+        <>
+          <Refusals />
+          <NicknameRefusal />
+          <RefusedPhotos />
+        </>
+      )}
     </header>
   );
 }

@@ -7,7 +7,7 @@ import { service } from '../service.ts';
 async function token(): Promise<string | null> {
   const response = await fetch('/auth/token', { method: 'POST' });
   if (response.status === 401) return null;
-  if (!response.ok) throw new Error('the login server is unreachable');
+  if (!response.ok) throw new Error(`the login server has answered ${response.status}`);
   return response.text();
 }
 

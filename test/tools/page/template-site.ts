@@ -7,7 +7,7 @@ import { expect } from 'chai';
 import { reservePort } from '../../../lab/processes/ports.js';
 import { until } from '../../../lab/processes/until.js';
 import type { BackupClient } from '../../../src/client/api.js';
-import { connect, createToken } from '../../../src/index.js';
+import { connect, createToken, type HearsayError } from '../../../src/index.js';
 import { type Nginx, startNginx } from '../../integration/support/nginx.js';
 import { installPacked, linkPackages, PACKAGE } from '../../tooling/packed.js';
 import { ProjectCopy } from '../../tooling/project-copy.js';
@@ -101,6 +101,14 @@ export class TemplateSite {
     const client = (await connect(this.#frontends, { token })) as BackupClient;
     this.#clients.push(client);
     return client;
+  }
+
+  /** Whether the front ends take this token. */
+  accepts(token: string): Promise<boolean> {
+    return connect(this.#frontends, { token }).then(
+      (client) => client.close().then(() => true),
+      (error: HearsayError) => error.code !== 'UNAUTHORIZED',
+    );
   }
 
   async close(): Promise<void> {

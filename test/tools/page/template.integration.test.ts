@@ -139,7 +139,7 @@ describe('the template behind TLS and the login server', () => {
         expect((await twin.query('myLists')).value).to.have.length(1);
       });
 
-      it('removes one task, restores it with its star after a reload, and later deletes it for good', async () => {
+      it('removes one task, restores it with its star after a reload, and deletes it for good on request', async () => {
         await visitor.press('Remove', 'Milk');
         await isSaved('the removal', (all) => all.some(({ removed }) => removed));
         expect((await tasks()).map(({ removed }) => removed)).to.deep.equal([false, true, false]);
@@ -152,6 +152,7 @@ describe('the template behind TLS and the login server', () => {
           'ticked by a second click',
         ).to.deep.equal([]);
         await visitor.press('Remove', 'Milk');
+        await visitor.confirming(true, () => visitor.press('Delete for good'));
         await isSaved('the deletion', ({ length }) => length === 2);
       });
 

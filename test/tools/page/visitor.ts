@@ -59,8 +59,9 @@ export class Visitor {
   }
 
   async sees(text: string): Promise<void> {
-    await until(text, async () => (await this.text()).includes(text)).catch(() => {});
-    expect(await this.text()).to.include(text);
+    let shown = '';
+    await until(text, async () => (shown = await this.text()).includes(text)).catch(() => {});
+    expect(shown).to.include(text);
   }
 
   async misses(text: string): Promise<void> {
