@@ -135,7 +135,9 @@ export function OperationsView({ cluster, row, onForgetRow, onAnswer }: Operatio
     } catch (error) {
       outcome = failureOf(error);
     }
-    if (editsRow && outcome.error === undefined && changedKey.length === 0) {
+    // The page reads the row at its own site, which may still lack an edit at a branch.
+    const isSavedInRow = outcome.error === undefined && changedKey.length === 0 && site === '';
+    if (editsRow && isSavedInRow) {
       // If this read fails, the next run reads the row anyway.
       await readRow().catch(() => null);
       inputs.release(parts);
