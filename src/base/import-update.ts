@@ -36,7 +36,24 @@ export type ImportEntry = { readonly name: string } & (
 export type ImportArguments = {
   readonly tables: readonly ImportEntry[];
   readonly done?: ImportProgress;
+  /** In causal tables, also writes the given values of new rows, and equal values. So they win over an absent site's earlier edits. */
+  readonly overwrites?: true;
+  /** The homes whose rows later updates will write. The primary declines this update if it would decline one of those. */
+  readonly homes?: ImportedHomes;
 };
 
-/** `added` has the number of written rows for each entry of `tables`. */
-export type ImportResult = { readonly added: readonly number[]; readonly done?: ImportProgress };
+export type ImportedHomes = {
+  /** The table's identity (rule N4). */
+  readonly table: string;
+  readonly names: readonly string[];
+  /** The names that the user has confirmed, although they resemble a branch's name. */
+  readonly confirmed: readonly string[];
+};
+
+export type ImportResult = {
+  /** The number of written rows for each entry of `tables`. */
+  readonly added: readonly number[];
+  readonly done?: ImportProgress;
+  /** Repeats that argument, which release 0.9.0 ignores. */
+  readonly overwrites?: true;
+};

@@ -54,6 +54,8 @@ export const LIMITS = {
   sqlBytes: 512 * 1024,
   /** One row of an imported text file. Beyond: the import is refused. */
   importRowBytes: 16 * 1024 * 1024,
+  /** The columns of an imported CSV file, or the fields of a line of JSON. Beyond: the import is refused. */
+  importColumns: 16_384,
   /** The imported tables whose progress the cluster remembers. Beyond: a repeat of the oldest adds its removed rows again. */
   importsRemembered: 1000,
   /**

@@ -75,11 +75,11 @@ describe('text in a CSV file', () => {
   });
 
   it('reaches a seed as a formula if no export writes it, or on request', () => {
-    const file = Buffer.from('a,b\n"=""007""","=""+44"""');
+    const file = Buffer.from('a,b\n"=""tea""","=""+44"""');
     const fieldsOf = (keepFormulas: boolean) =>
       [...tableRows([file], name, undefined, { keepFormulas })][1]?.fields;
-    expect(fieldsOf(false)).to.deep.equal(['="007"', '+44']);
-    expect(fieldsOf(true)).to.deep.equal(['="007"', '="+44"']);
+    expect(fieldsOf(false)).to.deep.equal(['="tea"', '+44']);
+    expect(fieldsOf(true)).to.deep.equal(['="tea"', '="+44"']);
   });
 
   it('stays text in a spreadsheet', () => {
@@ -88,6 +88,28 @@ describe('text in a CSV file', () => {
       '"=""=1+1""","=""+44 20""","=""-1""","=""@SUM(A1)""","=""\t=1""","="" =1"""\r\n',
     );
     expect(csvLine([-1, 0.5, null, 'a-b', 'a,b'])).to.equal('-1,0.5,,a-b,"a,b"\r\n');
+  });
+
+  it('is a formula in an export of declared tables if a spreadsheet would change it', () => {
+    const changed = [
+      '0017',
+      '90.750',
+      '1e5',
+      '123456789012',
+      '1,50',
+      '3-4',
+      '09:30',
+      'SEPT2',
+      'true',
+      '5%',
+    ];
+    for (const code of changed) {
+      const line = csvLine([code], { keepsCodes: true });
+      expect(line).to.equal(`"=""${code}"""\r\n`);
+      expect([...tableRows([Buffer.from(`a\n${line}`)], name)][1]?.fields).to.deep.equal([code]);
+    }
+    const kept = ['17', '0', 'A0017', '2026-03-01', '2026-03-01T10:00:00Z', 'March'];
+    expect(csvLine([...kept, 0.5], { keepsCodes: true })).to.equal(`${kept.join()},0.5\r\n`);
   });
 
   it('is a formula only if a spreadsheet would run it', () => {

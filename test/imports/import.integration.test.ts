@@ -1,6 +1,6 @@
 /** `hearsay import` into a running cluster (rule N21). */
 
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -13,7 +13,7 @@ import { IMPORT } from '../../src/base/import-update.js';
 import { LIMITS } from '../../src/base/limits.js';
 import { runSql } from '../../src/client/admin/sql.js';
 import { connectForCommand } from '../../src/client/connect.js';
-import { openSqlDatabase } from '../../src/engine/sqlite/sql-database.js';
+import { openScratchDatabase, openSqlDatabase } from '../../src/engine/sqlite/index.js';
 import {
   type Client,
   type Cluster,
@@ -375,7 +375,7 @@ describe('hearsay import into a running cluster', () => {
       'people: would add 0 rows, change 2 rows, skip 1 equal row\n',
     );
     expect(await people()).to.deep.equal(before);
-    expect((await imported('people.csv', '--replace')).stdout).to.equal(
+    expect((await imported('people.csv', '--replace', '--counters')).stdout).to.equal(
       'people: added 0 rows, changed 2 rows, skipped 1 equal row\n',
     );
     await imported(
@@ -408,7 +408,7 @@ describe('hearsay import into a running cluster', () => {
       ++updates > 2 ? Promise.reject(new HearsayError('TIMEOUT', 'lost')) : destination.send(args);
     const request = { path: join(folder, 'out'), service: firm, notation: {}, renames: [] };
     const interrupted = importRows({ ...destination, send }, request, {
-      folder,
+      openScratch: () => openScratchDatabase(folder),
       print() {},
       showing: (_, work) => work(async () => {}),
     });
@@ -416,8 +416,11 @@ describe('hearsay import into a running cluster', () => {
     expect(await items())
       .to.have.length(1)
       .and.not.deep.equal(before.slice(0, 1));
+    await admin.update(IMPORT.name, {
+      tables: [{ name: 'items', changes: [{ shop: 'a', id: 1, views: 7 }] }],
+    });
     await imported('out');
-    expect(await items()).to.deep.equal(before);
+    expect(await items()).to.deep.equal([[...(before[0] ?? []).slice(0, -1), 7], before[1]]);
   });
 
   it('asks what the values of a changed export are, if a schema would convert them', async () => {
@@ -444,6 +447,28 @@ describe('hearsay import into a running cluster', () => {
       await correct('ef', '--values', values);
       expect(await rowsOf('SELECT code FROM items')).to.deep.equal([[code]]);
     }
+  });
+
+  it("keeps an export's codes through a spreadsheet, and refuses them after a second saving", async () => {
+    await start();
+    await imported(write('items.csv', 'shop,id,name\n0017,1,90.750\n'));
+    await runCommand(
+      'export',
+      join(folder, 'out'),
+      '--format',
+      'csv',
+      '--frontend',
+      cluster.frontends.join(),
+    );
+    expect((await imported('out', '--replace')).stdout).to.include(
+      'items: added 0 rows, changed 0 rows',
+    );
+    expect(readFileSync(join(folder, 'out/items.csv'), 'utf8')).to.include(
+      '"=""0017""",1,"=""90.750"""',
+    );
+    write('out/items.csv', 'shop,id,name\n17,1,90.75\n');
+    expect((await run('out')).stderr).to.include('but the cluster has shop "0017", id 1');
+    expect((await imported('out', '--new-codes')).stdout).to.include('items: added 1 row');
   });
 
   it('writes nothing if the rows would fill the quota', async () => {

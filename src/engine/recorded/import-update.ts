@@ -39,6 +39,7 @@ export const importedColumnsOf = ({ name, key, columns, description }: MergedTab
 ];
 
 const ROWS = z.array(z.unknown());
+const NAMES = z.array(z.string());
 const STORED = { name: z.string(), mayLackParents: z.boolean().optional() };
 
 // The rows are checked only at the primary.
@@ -51,6 +52,8 @@ const ARGUMENTS = z.object({
     ]),
   ),
   done: z.record(z.string().max(64), z.number()).optional(),
+  overwrites: z.literal(true).optional(),
+  homes: z.object({ table: z.string(), names: NAMES, confirmed: NAMES }).optional(),
 });
 
 export const importUpdateOf = (tables: MergedTables): Update =>
@@ -85,6 +88,7 @@ export function runImport(
     const table = tables.get(entry.name);
     if (table === undefined)
       throw new WrongRow(`the primary's build has no table ${show(entry.name)}`);
+    const overwrites = args.overwrites === true && !table.isForced;
     const writesOf = (row: unknown): MergedWrite[] => {
       if (!isPlainObject(row)) throw new WrongRow(`a row must be an object, not ${show(row)}`);
       const key = checking(() => keyIn(table, row, !('rows' in entry)));
@@ -94,8 +98,9 @@ export function runImport(
         table.has(db, key) !== 'changes' in entry
       )
         return [];
-      if ('changes' in entry) return correctionOf(db, table, key, row, entry.offset);
-      return checking(() => creationOf(table, row, 'stored' in entry));
+      if ('changes' in entry)
+        return correctionOf(db, table, key, row, { offset: entry.offset, overwrites });
+      return checking(() => creationOf(table, row, { isStored: 'stored' in entry, overwrites }));
     };
     const mayLackParents = 'mayLackParents' in entry && entry.mayLackParents;
     const rows = rowsIn(entry)
@@ -105,7 +110,12 @@ export function runImport(
     return rows;
   });
   for (const write of planned.flat(2)) onWrite(write);
-  return { added: planned.map(({ length }) => length), ...(args.done && { done: args.done }) };
+  const { done, overwrites } = args;
+  return {
+    added: planned.map(({ length }) => length),
+    ...(done && { done }),
+    ...(overwrites && { overwrites }),
+  };
 }
 
 /** Gives the new rows that no recent write has met the time `oldMs`, and moves their writes to the end. None may have run yet. */
@@ -148,26 +158,38 @@ function storedIn(table: MergedTable, column: Column, row: Fields): SqlValue {
 const keyIn = (table: MergedTable, row: Fields, isStored: boolean): RowKey =>
   isStored ? table.key.map((column) => storedIn(table, column, row)) : table.keyOf(row);
 
-/** Returns the writes that add a row. Unlike a put, they never overwrite a row that a cut-off site has created earlier. */
-export function creationOf(table: MergedTable, fields: Fields, isStored: boolean): MergedWrite[] {
+/** Returns the writes that add a row. If a cut-off site has created that row earlier, only `overwrites` changes the given columns there. */
+export function creationOf(
+  table: MergedTable,
+  fields: Fields,
+  { isStored, overwrites }: Record<'isStored' | 'overwrites', boolean>,
+): MergedWrite[] {
   const [row, counts] = table.mayCount ? table.withoutCounts(fields) : [fields, {}];
   table.expectFields('ensure', row);
   const values = table.columns.map((column) =>
     isStored ? storedIn(table, column, row) : column.parseRead(row[column.name]),
   );
   const key = keyIn(table, row, isStored);
-  const changes = table.amountsOf(counts).filter(([, amount]) => amount !== 0);
-  const ensure = { method: 'ensure', table, key, values } as const;
-  return changes.length === 0 ? [ensure] : [ensure, { method: 'add', table, key, changes }];
+  const amounts = table.amountsOf(counts).filter(([, amount]) => amount !== 0);
+  const changes = new Map<string, SqlValue>();
+  const stored: Record<string, SqlValue> = {};
+  for (const [at, { name }] of overwrites ? table.columns.entries() : []) {
+    stored[name] = values[at] as SqlValue;
+    if (name in row) changes.set(name, stored[name]);
+  }
+  return [
+    { method: 'ensure', table, key, values },
+    ...editsOf(table, key, changes, stored, amounts),
+  ];
 }
 
-/** Writes only what differs. An addition makes up a counter's difference, so concurrent additions still count. */
+/** Writes what differs, or with `overwrites` all given columns. An addition makes up a counter's difference, so concurrent additions still count. */
 function correctionOf(
   db: Database,
   table: MergedTable,
   key: RowKey,
   fields: Fields,
-  offset?: number,
+  { offset, overwrites }: { readonly offset: number | undefined; readonly overwrites: boolean },
 ): MergedWrite[] {
   const [row, counts] = table.withoutCounts(fields);
   checking(() => table.expectFields('put', row));
@@ -183,17 +205,28 @@ function correctionOf(
         `${table.name}.${column.name} has changed during the import of a long text`,
       );
     const value = offset === undefined ? given : String(before).slice(0, offset) + String(given);
-    if (value !== before) changes.set(column.name, value);
+    if (overwrites || value !== before) changes.set(column.name, value);
   }
+  const amounts = checking(() => table.amountsOf(counts))
+    .map(([name, count]) => [name, count - Number(table.count(db, key, name))] as const)
+    .filter(([, difference]) => difference !== 0);
+  return editsOf(table, key, changes, present, amounts);
+}
+
+/** Returns a patch and an addition, unless they are empty. `present` has the row's other values. */
+function editsOf(
+  table: MergedTable,
+  key: RowKey,
+  changes: Map<string, SqlValue>,
+  present: Readonly<Record<string, SqlValue>>,
+  amounts: readonly (readonly [string, number])[],
+): MergedWrite[] {
   // A patch sets a reference as a whole (rule N20).
   for (const { columns } of table.references.filter((each) =>
     each.columns.some((name) => changes.has(name)),
   ))
     for (const { name } of table.columns)
       if (columns.includes(name) && !changes.has(name)) changes.set(name, present[name] ?? null);
-  const amounts = checking(() => table.amountsOf(counts))
-    .map(([name, count]) => [name, count - Number(table.count(db, key, name))] as const)
-    .filter(([, difference]) => difference !== 0);
   return [
     ...(changes.size === 0
       ? []

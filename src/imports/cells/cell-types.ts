@@ -1,9 +1,15 @@
 /** Derives from a column's zod schema how to read the text of its cells. */
 
 import type { z } from 'zod';
-import { listed, show } from '../../base/text/phrases.js';
+import { counted, listed, show } from '../../base/text/phrases.js';
 import { definitionOf } from './absent-cells.js';
-import { dateMeanings, type Meaning, momentMeanings, numberMeanings } from './notations.js';
+import {
+  dateMeanings,
+  type Meaning,
+  momentMeanings,
+  numberMeanings,
+  spellingsOf,
+} from './notations.js';
 
 export interface CellType {
   /** Completes "COLUMN must be …". */
@@ -56,16 +62,49 @@ function readerOf(schema: z.ZodType): Reader {
   const { format } = schema as z.ZodString;
   if (format === 'date') return ['a date such as 2024-12-31', dateMeanings];
   if (format !== 'datetime') return [TEXT_CELL, (value) => [{ value }]];
-  const isValid = ({ value }: Meaning): boolean => schema.safeParse(value).success;
-  return [
-    MOMENT,
-    (value) => (isValid({ value }) ? [{ value }] : momentMeanings(value).filter(isValid)),
-  ];
+  return datetimeReader(schema);
+}
+
+export const isTime = ({ schema }: CellType): boolean =>
+  ['date', 'datetime'].includes((schema as z.ZodString).format ?? '');
+
+/** Returns -1 for a time without seconds, and null for any fraction. `z.string().datetime()` has its precision in a check. */
+function precisionOf({ def }: z.ZodType): number | null {
+  const rules = [def, ...(def.checks ?? []).map((check) => Reflect.get(check, 'def') as object)];
+  const format = rules.find((rule): rule is z.core.$ZodISODateTimeDef => 'precision' in rule);
+  return format?.precision ?? null;
+}
+
+/** A time keeps its zone if the schema allows that, because its local day may matter. */
+function datetimeReader(schema: z.ZodType): Reader {
+  const precision = precisionOf(schema);
+  const isValid = (value: string): boolean => schema.safeParse(value).success;
+  const meaningsOf = (text: string): Meaning[] => {
+    if (isValid(text)) return [{ value: text }];
+    return momentMeanings(text).flatMap((meaning) => {
+      const value = spellingsOf(meaning.value, precision).find(isValid);
+      return value === undefined ? [] : { ...meaning, value };
+    });
+  };
+  if (precision === null) return [MOMENT, meaningsOf];
+  const [example] = spellingsOf(
+    { local: '2024-12-31T18:30:00', fraction: '', zone: 'Z' },
+    precision,
+  );
+  const unit =
+    precision < 0
+      ? 'in whole minutes'
+      : precision === 0
+        ? 'in whole seconds'
+        : `with at most ${counted(precision, 'decimal')}`;
+  return [`a time with its zone, ${unit}, such as ${example}`, meaningsOf];
 }
 
 /** A time without a zone would depend on the machine. */
 function instantMeanings(text: string): Meaning[] {
-  const moments = momentMeanings(text).filter(({ value }) => value.endsWith('Z'));
+  const moments = momentMeanings(text).flatMap((each) =>
+    each.value.zone === '' ? [] : { ...each, value: spellingsOf(each.value, null)[0] as string },
+  );
   return (moments.length > 0 ? moments : dateMeanings(text)).map((each) => ({
     ...each,
     value: new Date(each.value),

@@ -1,6 +1,7 @@
 /** Words the faults of an import's files: their place, and the option that resolves them. */
 
 import { HearsayError } from '../../base/errors.js';
+import { LIMITS } from '../../base/limits.js';
 import type { RecordOptions } from '../../platform/ports/source.js';
 
 export interface TableName {
@@ -28,6 +29,21 @@ export const located = (name: TableName, line: number, what: string): string =>
 
 export const wrongAt = (name: TableName, line: number, what: string): HearsayError =>
   new HearsayError('INVALID', located(name, line, what));
+
+/** Throws HearsayError INVALID if a line has too many columns or fields. */
+export function expectWidth(
+  name: TableName,
+  line: number,
+  count: number,
+  unit: 'column' | 'field',
+): void {
+  if (count <= LIMITS.importColumns) return;
+  throw wrongAt(
+    name,
+    line,
+    `has ${count} ${unit}s, and ${LIMITS.importColumns} are allowed: write each row in its own line, with only the ${unit}s that you need`,
+  );
+}
 
 /** Returns the request for an option with one of these values, as a flag, and for a seed also as code. */
 export function passing(

@@ -55,6 +55,9 @@ export interface Match<Filled extends Field> {
   refusalOf(at: number): string;
 }
 
+/** A remedy lists at most so many unused columns. */
+const NAMED_COLUMNS = 20;
+
 interface Wishes {
   /** The field that the user has named for a heading, by the heading's index. */
   readonly renamed?: ReadonlyMap<number, string>;
@@ -77,22 +80,22 @@ export function matchHeadings<Filled extends Field>(
       ? undefined
       : (renamed?.get(at) ?? closestTo(heading, alike.get(keyOf(heading)) ?? []));
     return {
+      at,
       name,
       closeness: renamed?.has(at) ? CLOSENESS.renamed : closenessOf(heading, name ?? ''),
     };
   });
-  const fields = claims.map(({ name, closeness }, at) => {
-    if (name === undefined) return undefined;
-    const rivals = claims.filter((other, index) => index !== at && other.name === name);
-    if (rivals.some((other) => other.closeness > closeness)) return undefined;
-    const tie = rivals.find((other) => other.closeness === closeness);
-    if (tie === undefined) return all[names.indexOf(name)];
-    const both = [at, claims.indexOf(tie)].map((index) => show(headings[index])).join(' and ');
-    throw new HearsayError(
-      'INVALID',
-      `${titleOf(file)} has both ${both} for ${name}: remove one of them`,
-    );
-  });
+  const fields = headings.map((): Filled | undefined => undefined);
+  for (const [name, rivals] of Map.groupBy(claims, (claim) => claim.name)) {
+    const [best, second] = rivals.sort((one, other) => other.closeness - one.closeness);
+    if (name === undefined || best === undefined) continue;
+    if (second?.closeness === best.closeness)
+      throw new HearsayError(
+        'INVALID',
+        `${titleOf(file)} has both ${show(headings[best.at])} and ${show(headings[second.at])} for ${name}: remove one of them`,
+      );
+    fields[best.at] = all[names.indexOf(name)];
+  }
   const unused = ignore.includes('*')
     ? []
     : fields.flatMap((field, at) => (field !== undefined || ignored.has(at) ? [] : at));
@@ -102,7 +105,9 @@ export function matchHeadings<Filled extends Field>(
     const naming =
       file.label === undefined ? `pass --map '${entry}=NAME' with` : 'change the heading to';
     const filling = free.length === 0 ? '' : `to keep it, ${naming} one of ${listed(free)}; `;
-    const leaving = passing(file, 'ignore', unused.map((each) => entryFor(headings, each)).join());
+    const entries =
+      unused.length > NAMED_COLUMNS ? '*' : unused.map((each) => entryFor(headings, each)).join();
+    const leaving = passing(file, 'ignore', entries);
     return `the column ${show(entry)} has a value, but fills no field: ${filling}to leave it out, ${leaving}`;
   };
   return { fields, unused, refusalOf };

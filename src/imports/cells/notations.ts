@@ -89,21 +89,49 @@ export function dateMeanings(written: string): Meaning<string>[] {
   return [...dayOf(year, second, first, 'day-first'), ...dayOf(year, first, second, 'month-first')];
 }
 
-/** The values have the form `2024-12-31T18:30:00Z`, without the `Z` if the text names no zone. */
-export function momentMeanings(text: string): Meaning<string>[] {
+export interface Moment {
+  /** The time in its own zone, as in `2024-12-31T18:30:00`. */
+  readonly local: string;
+  /** The digits after the seconds. */
+  readonly fraction: string;
+  /** `Z`, an offset such as `+01:00`, or empty if the text names no zone. */
+  readonly zone: string;
+}
+
+export function momentMeanings(text: string): Meaning<Moment>[] {
   const match = TIME.exec(text.toUpperCase());
   if (match === null) return [];
-  const [, hours, minutes, seconds = '00', fraction = '', half, zone] = match;
+  const [, hours, minutes, seconds = '00', fraction = '', half, writtenZone = ''] = match;
   if (half !== undefined && Number(hours) > 12) return [];
   const hour = half === undefined ? Number(hours) : (Number(hours) % 12) + (half === 'PM' ? 12 : 0);
-  const offset =
-    zone !== undefined && /\d/.test(zone)
-      ? `${zone.slice(0, 3)}:${zone.slice(3).replace(':', '') || '00'}`
-      : 'Z';
+  const zone = /[1-9]/.test(writtenZone)
+    ? `${writtenZone.slice(0, 3)}:${writtenZone.slice(3).replace(':', '') || '00'}`
+    : writtenZone && 'Z';
   return dateMeanings(text.slice(0, match.index).trim()).flatMap((date) => {
-    const time = new Date(`${date.value}T${twoDigits(hour)}:${minutes}:${seconds}${offset}`);
-    if (Number.isNaN(time.getTime())) return [];
-    const ending = `${fraction.replace(',', '.')}${zone === undefined ? '' : 'Z'}`;
-    return { ...date, value: time.toISOString().slice(0, 19) + ending };
+    const time = `${date.value}T${twoDigits(hour)}:${minutes}:${seconds}`;
+    if (Number.isNaN(Date.parse(time + (zone || 'Z')))) return [];
+    // The hour 24 belongs to the next day.
+    return {
+      ...date,
+      value: { local: secondsInUtc(`${time}Z`), fraction: fraction.slice(1), zone },
+    };
   });
 }
+
+const secondsInUtc = (time: string): string => new Date(time).toISOString().slice(0, 19);
+
+/**
+ * Returns the ISO texts of a moment: first in its own zone, then in UTC. `precision` is that of `z.iso.datetime`, and only
+ * adds or removes zeros.
+ */
+export function spellingsOf({ local, fraction, zone }: Moment, precision: number | null): string[] {
+  const digits = precision === null ? fraction : withoutFinalZeros(fraction).padEnd(precision, '0');
+  const spell = (time: string, ending: string): string => {
+    if (digits !== '') return `${time}.${digits}${ending}`;
+    return (precision === -1 ? time.replace(/:00$/, '') : time) + ending;
+  };
+  const own = spell(local, zone);
+  return zone === '' || zone === 'Z' ? [own] : [own, spell(secondsInUtc(local + zone), 'Z')];
+}
+
+const withoutFinalZeros = (digits: string): string => /^\d*[1-9]/.exec(digits)?.[0] ?? '';

@@ -1,9 +1,10 @@
 /**
  * Writes and reads the text of CSV cells, so that an export imports unchanged. Spreadsheets run a cell that begins
- * with `=`, `+`, `-` or `@`, so such text is written as a string formula: `="+44 20"`.
+ * with `=`, `+`, `-` or `@`, so such text is written as a string formula: `="+44 20"`. That form also keeps a code such as `0017`.
  */
 
 import type { SqlValue } from '../../platform/ports/database.js';
+import { isChangedBySpreadsheet } from './spreadsheet-codes.js';
 
 /** Some programs skip blanks and line ends before they look for a formula. */
 const TAKEN_FOR_FORMULA = /^[\s]*[=+\-@]|^[\t\r\n]/;
@@ -17,16 +18,19 @@ const PART_LENGTH = 255;
 const PART = '"(?:[^"]|"")*"';
 const FORMULA = new RegExp(`^\\s*=(${PART}(?:&${PART})*)\\s*$`);
 
-/** A line of a table, with its end. */
-export const csvLine = (values: readonly (SqlValue | bigint)[]): string =>
-  `${values.map(cellOf).join(',')}\r\n`;
+/** Returns a line of a table, with its end. With `keepsCodes`, its texts also survive a spreadsheet's saving. */
+export const csvLine = (
+  values: readonly (SqlValue | bigint)[],
+  { keepsCodes = false } = {},
+): string => `${values.map((value) => cellOf(value, keepsCodes)).join(',')}\r\n`;
 
-function cellOf(value: SqlValue | bigint): string {
+function cellOf(value: SqlValue | bigint, keepsCodes: boolean): string {
   if (value === null) return '';
   if (value instanceof Uint8Array) return Array.from(value, hexOf).join('');
   if (typeof value !== 'string') return String(value);
-  if (PLAIN.test(value)) return value;
-  return `"${(TAKEN_FOR_FORMULA.test(value) ? formulaOf(value) : value).replaceAll('"', '""')}"`;
+  const isFormula = TAKEN_FOR_FORMULA.test(value) || (keepsCodes && isChangedBySpreadsheet(value));
+  if (!isFormula && PLAIN.test(value)) return value;
+  return `"${(isFormula ? formulaOf(value) : value).replaceAll('"', '""')}"`;
 }
 
 const hexOf = (byte: number): string => byte.toString(16).padStart(2, '0');
@@ -45,8 +49,9 @@ export function textOfFormula(cell: string): string | null {
   return texts.join('').replaceAll('""', '"');
 }
 
-/** Undoes the formula that an export writes. A cell that no export writes, such as `="007"`, stays as it is. */
+/** Undoes the formula that an export writes. A cell that no export writes, such as `="tea"`, stays as it is. */
 export function exportedText(cell: string): string {
   const text = textOfFormula(cell);
-  return text !== null && TAKEN_FOR_FORMULA.test(text) && formulaOf(text) === cell ? text : cell;
+  if (text === null || formulaOf(text) !== cell) return cell;
+  return TAKEN_FOR_FORMULA.test(text) || isChangedBySpreadsheet(text) ? text : cell;
 }

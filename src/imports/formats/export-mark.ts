@@ -17,6 +17,8 @@ export const EXPORT_MARK = z.object({
   /** The tables that `--where` has left empty. */
   leftEmpty: z.array(z.string()),
   /** The SHA-256 of each CSV file, which shows whether a program has saved the file since. */
+  digests: z.record(z.string(), z.string()).optional(),
+  /** The digests in an export of 0.9.0. That release would store a code's formula as text, so it must not trust later exports. */
   files: z.record(z.string(), z.string()).optional(),
 });
 

@@ -1,8 +1,9 @@
 /** Finds a table's header and separator in its first lines, and refuses if those lines allow two readings. */
 
+import { LIMITS } from '../../base/limits.js';
 import { show } from '../../base/text/phrases.js';
 import type { IsHeader, TextOptions } from '../../platform/ports/source.js';
-import { located, passing, type TableName, wrongAt } from '../cells/faults.js';
+import { expectWidth, located, passing, type TableName, wrongAt } from '../cells/faults.js';
 
 const SEPARATORS = [',', ';', '\t', '|'];
 /** The lines that may be the header, and that test a separator. */
@@ -40,7 +41,10 @@ export function findLayout(
   const stated = options.separator ?? declared;
   const candidates = stated === undefined ? SEPARATORS : [stated];
   const acceptedIn = (line = ''): string[] =>
-    candidates.filter((sign) => isHeader?.(line.split(sign).map(withoutQuotes)));
+    candidates.filter((sign) => {
+      const cells = line.split(sign, LIMITS.importColumns + 1);
+      return cells.length <= LIMITS.importColumns && isHeader?.(cells.map(withoutQuotes));
+    });
   const top = declared === undefined ? first : first + 1;
   const at =
     options.header === undefined
@@ -69,6 +73,7 @@ export function findLayout(
       `may have the separator ${show(separator)} or ${show(rival)}: ${passing(name, 'separator', separator, rival)}`,
     );
   const headings = header.split(separator);
+  expectWidth(name, at + 1, headings.length, 'column');
   if (options.header === undefined) {
     expectTitles(lines.slice(0, at), top, headings, separator, name);
     if (isHeader === undefined && looksLikeTitle(headings, rows, separator, stated !== undefined))
@@ -94,9 +99,10 @@ function separatorsOf(
   candidates: readonly string[],
 ): string[] {
   const present = candidates.filter((sign) => header.replace(/([,;])\t+/g, '$1').includes(sign));
-  const fitting = present.filter((sign) =>
-    rows.every((row) => hasWidthOf(header.split(sign), row.split(sign))),
-  );
+  const fitting = present.filter((sign) => {
+    const headings = header.split(sign);
+    return rows.every((row) => hasWidthOf(headings, row.split(sign)));
+  });
   // Brackets prove that a sign belongs to a heading, as in `Price (EUR, net)`.
   const outside = fitting.filter((sign) => header.replace(BRACKETED, '').includes(sign));
   return [outside, fitting].find(({ length }) => length > 0) ?? present.slice(0, 1);

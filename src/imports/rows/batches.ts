@@ -114,10 +114,8 @@ export function split(row: SentRow): {
 /** Rows that must share an update, and how far the import has got after them. */
 export interface Group {
   readonly rows: readonly SentRow[];
-  /** The digest of the list that has these rows, and the number of its rows before and after them. */
-  readonly list: string;
-  readonly before: number;
-  readonly after: number;
+  /** The digest of the list that has these rows, and the number of its rows before and after them. Absent if a repeat sends the rows again. */
+  readonly progress?: { readonly list: string; readonly before: number; readonly after: number };
 }
 
 export interface Batch {
@@ -131,33 +129,40 @@ export interface Batch {
 export function* batchesOf(groups: Iterable<Group>): Generator<Batch> {
   let batch: Batch = { rows: [], done: {} };
   let size = sumOf([]);
-  for (const { rows, list, before, after } of groups) {
+  for (const { rows, progress } of groups) {
     const parts = rows.map(split);
     const [firsts, pieces] = [
       parts.map(({ first }) => first),
       parts.flatMap((part) => part.pieces),
     ];
     // The digest and the table's name take room too.
-    const own = sumOf(list in batch.done ? firsts : [...firsts, LIST_SIZE]);
+    const own = sumOf(
+      batch.rows.length > 0 && (!progress || progress.list in batch.done)
+        ? firsts
+        : [...firsts, LIST_SIZE],
+    );
     size = sumOf([size, own]);
     if (batch.rows.length + rows.length > LIMITS.importRows || !fitsOneUpdate(size)) {
-      if (Object.keys(batch.done).length > 0) yield batch;
+      if (!isEmpty(batch)) yield batch;
       [batch, size] = [{ rows: [], done: {} }, own];
     }
     batch.rows.push(...firsts);
-    batch.done[list] = pieces.length === 0 ? after : before + 0.5;
+    if (progress)
+      batch.done[progress.list] = pieces.length === 0 ? progress.after : progress.before + 0.5;
     if (pieces.length === 0) continue;
     yield batch;
     for (const piece of pieces)
       yield {
         rows: [piece],
-        done: piece === pieces.at(-1) ? { [list]: after } : {},
+        done: progress && piece === pieces.at(-1) ? { [progress.list]: progress.after } : {},
         isSequel: true,
       };
     [batch, size] = [{ rows: [], done: {} }, sumOf([])];
   }
-  if (Object.keys(batch.done).length > 0) yield batch;
+  if (!isEmpty(batch)) yield batch;
 }
+
+const isEmpty = ({ rows, done }: Batch): boolean => rows.length + Object.keys(done).length === 0;
 
 const LIST_SIZE = { length: 200, bytes: 400 };
 

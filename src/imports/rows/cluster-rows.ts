@@ -2,7 +2,7 @@
 
 import { LIMITS } from '../../base/limits.js';
 import type { SqlCell } from '../../base/sql-query.js';
-import type { MergedTable } from '../../engine/merged/index.js';
+import { collationOf, datetimesOf, listOf, type MergedTable } from '../../engine/merged/index.js';
 import { noteIn } from '../../engine/sql/index.js';
 import type { SqlValue } from '../../platform/ports/database.js';
 import type { Destination } from './destination.js';
@@ -51,12 +51,16 @@ export class ClusterRows {
     const found = new Map<Row, readonly SqlCell[]>();
     if (candidates.length === 0 || (await this.isEmpty(table))) return found;
     const texts = candidates.map(({ values }) => JSON.stringify(values.slice(0, columns.length)));
-    const terms = columns.map((name, at) => `own."${name}" = sought.value ->> ${at}`).join(' AND ');
+    // A unique list has an index in the order of instants (rule N11).
+    const datetimes = table.unique.includes(columns) ? datetimesOf(table.description) : [];
+    const terms = columns
+      .map((name, at) => `own."${name}"${collationOf(name, datetimes)} = sought.value ->> ${at}`)
+      .join(' AND ');
     const selected = ['sought.key', ...wanted.map((name, at) => `own."${name}" AS c${at}`)].join();
     for (let first = 0; first < texts.length;) {
       const part = partFrom(texts, first);
       const { rows, truncated } = await this.#destination.select(
-        `SELECT ${selected} FROM json_each('[${part.join().replaceAll("'", "''")}]') sought
+        `SELECT ${selected} FROM json_each(${literalOf(`[${part.join()}]`)}) sought
           CROSS JOIN "${table.name}" own ON ${terms} ORDER BY sought.key`,
       );
       for (const [at, ...values] of rows)
@@ -74,7 +78,24 @@ export class ClusterRows {
     }
     return found;
   }
+
+  /** Yields all keys of a table, in pages. */
+  async *keysOf(table: MergedTable): AsyncGenerator<readonly (readonly SqlValue[])[]> {
+    const list = listOf(table.key.map(({ name }) => name));
+    for (let after = ''; ;) {
+      const { rows, truncated } = await this.#destination.select(
+        `SELECT ${list} FROM "${table.name}" ${after} ORDER BY ${list}`,
+      );
+      yield rows as readonly SqlValue[][];
+      const last = rows.at(-1);
+      if (!truncated || last === undefined) return;
+      const values = last.map((value) => `${literalOf(JSON.stringify(value))} ->> '$'`);
+      after = `WHERE (${list}) > (${values.join()})`;
+    }
+  }
 }
+
+const literalOf = (text: string): string => `'${text.replaceAll("'", "''")}'`;
 
 function partFrom(texts: readonly string[], first: number): readonly string[] {
   let [end, length] = [first + 1, texts[first]?.length ?? 0];

@@ -12,11 +12,16 @@ import { noteProgress, runImport } from '../../engine/recorded/index.js';
 import { latestConversionIn, MOVES_SQL } from '../../engine/releases/index.js';
 import type { Service } from '../../engine/service/define.js';
 import type { StateDatabase } from '../../platform/ports/database.js';
+import type { ClusterStatus } from '../../wire/status.js';
 import { conversionVersionOf } from './export-version.js';
 
 export interface Destination {
   /** Throws HearsayError unless it has these tables, and takes the rows. */
-  expectFit(tables: readonly MergedTable[], wish: { readonly isDryRun: boolean }): Promise<void>;
+  expectFit(tables: readonly MergedTable[]): Promise<void>;
+  /** Throws HearsayError if the primary would decline updates with these terms. Writes no row. */
+  expectTerms(terms: Pick<ImportArguments, 'overwrites' | 'homes'>): Promise<void>;
+  /** Whether a site may hold causal updates that `select` does not show. */
+  mayLackEdits(): Promise<boolean>;
   select(sql: string): Promise<Pick<SqlAnswer, 'rows' | 'truncated'>>;
   /** Returns how many bytes the state may grow before it reaches its quota, and whether new rows will need no notes (rule N21). */
   room(): Promise<Room>;
@@ -39,8 +44,16 @@ export function runningCluster(
   client: Pick<PageClient, 'query' | 'update' | 'service' | 'status'>,
   service: Pick<Service, 'name' | 'version'>,
 ): Destination {
-  const update = async (args: ImportArguments, timeoutMs: number): Promise<ImportResult> =>
-    (await client.update(IMPORT.name, args, { timeoutMs })).result as ImportResult;
+  let hasReadStale = false;
+
+  async function update(args: ImportArguments, timeoutMs: number): Promise<ImportResult> {
+    const result = (await client.update(IMPORT.name, args, { timeoutMs })).result as ImportResult;
+    if (result.overwrites === args.overwrites) return result;
+    throw new HearsayError(
+      'VERSION',
+      'the primary or the front end runs hearsay 0.9.0, so the earlier edits of a branch or an absent member could win over --replace: upgrade all members and front ends first',
+    );
+  }
 
   /** The primary reads the rows as its own version does (rule N22). */
   async function expectSameConversions(tables: readonly MergedTable[]): Promise<void> {
@@ -68,7 +81,7 @@ export function runningCluster(
   }
 
   return {
-    async expectFit(tables, { isDryRun }) {
+    async expectFit(tables) {
       if (client.service !== service.name)
         throw new HearsayError(
           'INVALID',
@@ -94,19 +107,29 @@ export function runningCluster(
         );
       }
       // An update without rows fails soon if the user may not import, or the cluster cannot.
-      if (!isDryRun) await update({ tables: [] }, FIRST_ANSWER_MS);
+      await update({ tables: [] }, FIRST_ANSWER_MS);
       await listing;
       await expectSameConversions(tables);
     },
 
-    select: (sql) => runSql(client, sql),
+    expectTerms: async (terms) => void (await update({ tables: [], ...terms }, FIRST_ANSWER_MS)),
+
+    async mayLackEdits() {
+      const status = await client.status();
+      // Even a branch that seems connected may have lost its link a moment ago.
+      return hasReadStale || !hasAllMembers(status) || (status.branches ?? []).length > 0;
+    },
+
+    async select(sql) {
+      const answer = await runSql(client, sql);
+      hasReadStale ||= answer.warnings.length > 0;
+      return answer;
+    },
 
     async room() {
       const status = await client.status();
       const isBackdated =
-        status.members.every(
-          (member) => member.status.value !== 'UNREACHABLE' && !member.awaited?.length,
-        ) && (status.branches ?? []).every(({ absentMs }) => absentMs === 0);
+        hasAllMembers(status) && (status.branches ?? []).every(({ absentMs }) => absentMs === 0);
       const rooms = replicasOf(status).flatMap(({ quota }) =>
         quota ? { bytes: quota.bytes - quota.usedBytes, quotaBytes: quota.bytes, isBackdated } : [],
       );
@@ -117,6 +140,11 @@ export function runningCluster(
   };
 }
 
+const hasAllMembers = ({ members }: ClusterStatus): boolean =>
+  members.every(
+    ({ status, awaited = [] }) => status.value !== 'UNREACHABLE' && awaited.length === 0,
+  );
+
 const UNLIMITED: Room = {
   bytes: Number.POSITIVE_INFINITY,
   quotaBytes: Number.POSITIVE_INFINITY,
@@ -126,6 +154,8 @@ const UNLIMITED: Room = {
 /** Initial data have the empty stamp, so every update wins over them. */
 export const initialState = (db: StateDatabase, { recording }: Service): Destination => ({
   expectFit: async () => {},
+  expectTerms: async () => {},
+  mayLackEdits: async () => false,
   select: async (sql) => ({
     rows: db.all(sql).map((row) => Object.values(row) as SqlAnswer['rows'][number]),
     truncated: false,

@@ -2,15 +2,18 @@
 
 import { describeBytes } from '../../base/bytes.js';
 import { HearsayError } from '../../base/errors.js';
-import type { ImportProgress } from '../../base/import-update.js';
+import type { ImportArguments, ImportProgress } from '../../base/import-update.js';
+import { LIMITS } from '../../base/limits.js';
 import { counted } from '../../base/text/phrases.js';
 import type { MergedTable } from '../../engine/merged/index.js';
 import { IMPORTS_NOTE, PLAIN_TABLES_NOTE } from '../../engine/recorded/index.js';
 import type { Service } from '../../engine/service/define.js';
-import { openScratchDatabase } from '../../engine/sqlite/index.js';
+import type { openScratchDatabase } from '../../engine/sqlite/index.js';
 import type { RecordOptions } from '../../platform/ports/source.js';
-import { batchesOf, entriesOf } from './batches.js';
+import { type Batch, batchesOf, entriesOf } from './batches.js';
 import { ClusterRows } from './cluster-rows.js';
+import { CodeCheck } from './code-check.js';
+import { Corrections } from './corrections.js';
 import type { Destination } from './destination.js';
 import { Findings } from './findings.js';
 import { growthBy } from './growth.js';
@@ -33,6 +36,12 @@ export interface ImportRequest {
   /** The values of an export have the form that the service's conversions give. */
   readonly isConverted?: boolean;
   readonly replaces?: boolean;
+  /** With `replaces`, existing rows also get the files' counts. */
+  readonly setsCounters?: boolean;
+  /** The files' codes are right, even if they look like a spreadsheet's version of the cluster's codes. */
+  readonly hasNewCodes?: boolean;
+  /** The homes that the office is to run, although their names resemble those of branches. */
+  readonly newHomes?: readonly string[] | undefined;
   /** Also adds the rows that were removed after an earlier run of this import. */
   readonly isAgain?: boolean;
   readonly isDryRun?: boolean;
@@ -41,8 +50,8 @@ export interface ImportRequest {
 }
 
 interface World {
-  /** For the checked rows. */
-  readonly folder: string;
+  /** Opens the database for the checked rows. */
+  readonly openScratch: () => ReturnType<typeof openScratchDatabase>;
   readonly print: (line: string) => void;
   /** Runs `work` with a display of its progress, from 0 to 1. The promise of `onProgress` lets other work run. */
   readonly showing: <Result>(
@@ -55,6 +64,8 @@ interface Checked {
   readonly tables: readonly StagedTable[];
   readonly order: RowOrder;
   readonly progress: ImportProgress;
+  /** Each update has these arguments beside its rows. */
+  readonly terms: Pick<ImportArguments, 'overwrites'>;
 }
 
 /** The part of the check's progress that reading takes. */
@@ -63,7 +74,7 @@ const READING_SHARE = 0.8;
 /** An import leaves this part of the quota to other updates, and to the error of its estimate. */
 const SPARED_SHARE = 0.1;
 
-/** Returns the lines of the summary. Throws HearsayError, before any row is written, if a row has a fault or the rows cannot fit. */
+/** Returns the lines of the summary. Throws HearsayError, before any row is written, if a row has a fault or the cluster would decline one. */
 export async function importRows(
   destination: Destination,
   request: ImportRequest,
@@ -71,8 +82,10 @@ export async function importRows(
 ): Promise<string[]> {
   using resources = new DisposableStack();
   const checked = await check(destination, request, world, resources);
-  const { tables } = checked;
-  await expectRoom(destination, tables, request.service);
+  const { tables, terms } = checked;
+  await expectRoom(destination, checked, request.service);
+  if (terms.overwrites) await destination.expectTerms(terms);
+  for (const staged of tables) await expectHomes(destination, staged, request.newHomes ?? []);
   if (request.isDryRun)
     return tables.map((staged) =>
       summaryOf(
@@ -98,31 +111,44 @@ async function check(
   world: World,
   resources: DisposableStack,
 ): Promise<Checked> {
-  const { path, service, notation, values, replaces = false, isDryRun = false } = request;
+  const {
+    path,
+    service,
+    notation,
+    values,
+    replaces = false,
+    setsCounters = false,
+    hasNewCodes = false,
+  } = request;
   const found = await findInputs(path, notation, resources);
   const [names, findings] = [
     new Names(request.renames, notation.ignore),
     new Findings(found.inputs),
   ];
   const assignments = assign(found, service.recording.tables, request.table, names, findings);
+  await destination.expectFit(assignments.map(({ table }) => table));
+  const cluster = new ClusterRows(destination);
+  // The rows of a concurrent run must not pass for removed rows, so its progress is read first.
+  const progress = ((await cluster.note(IMPORTS_NOTE)) ?? {}) as ImportProgress;
+  const overwrites =
+    replaces &&
+    assignments.some(({ table }) => !table.isForced) &&
+    (await destination.mayLackEdits());
   const wish = {
     values,
     replaces,
+    overwrites,
+    notation,
     service,
     isConverted: request.isConverted === true,
     hasFiles: request.storeFiles !== undefined,
   };
-  await destination.expectFit(
-    assignments.map(({ table }) => table),
-    { isDryRun },
-  );
 
-  const { database, release } = await openScratchDatabase(world.folder);
+  const { database, release } = await world.openScratch();
   resources.defer(release);
   resources.defer(() => database.close());
   database.begin();
   const reader = new InputReader(database as ScratchDatabase, names, findings, wish);
-  const cluster = new ClusterRows(destination);
   const checked = await world.showing('checking', async (onProgress) => {
     const step = (from: number, share: number, done: number): Promise<void> =>
       onProgress(Math.min(from + share * done, 0.99));
@@ -133,14 +159,17 @@ async function check(
       new RelationCheck(reader.staged, cluster, findings),
       (1 - READING_SHARE) / 2,
     ];
-    // The rows of a concurrent run must not pass for removed rows, so its progress is read first.
-    const progress = ((await cluster.note(IMPORTS_NOTE)) ?? {}) as ImportProgress;
-    for await (const done of relations.markExisting(replaces))
+    const codes = new CodeCheck(cluster, findings, found.inputs, { replaces, hasNewCodes });
+    const corrections = replaces
+      ? new Corrections(cluster, findings, codes, { setsCounters, overwrites })
+      : null;
+    for await (const done of relations.markExisting(corrections))
       await step(READING_SHARE, half, done);
     order.resume(progress, request.isAgain === true);
+    for (const staged of tables) await codes.checkKeys(staged);
     for await (const done of relations.findFaults()) await step(READING_SHARE + half, half, done);
     await onProgress(1);
-    return { tables, order, progress };
+    return { tables, order, progress, terms: overwrites ? { overwrites } : {} };
   });
   for (const { origin, rows } of checked.order.longCycles())
     findings.faultAt(
@@ -151,23 +180,67 @@ async function check(
   return checked;
 }
 
+/** Asks the primary about the homes of the rows to write, because only the primary knows who decides them (rule Q3). */
+async function expectHomes(
+  destination: Destination,
+  staged: StagedTable,
+  newHomes: readonly string[],
+): Promise<void> {
+  const table = staged.table.description.identity;
+  let names: string[] = [];
+  let length = 0;
+  const ask = (): Promise<void> => {
+    const confirmed = newHomes.filter((name) => names.includes(name));
+    return destination
+      .expectTerms({ homes: { table, names, confirmed } })
+      .catch((cause: unknown) => {
+        if (!(cause instanceof HearsayError)) throw cause;
+        throw new HearsayError(
+          cause.code,
+          `nothing was written, because of a home in ${staged.table.name}: ${cause.message}`,
+          { cause },
+        );
+      });
+  };
+  for (const name of staged.homes()) {
+    const own = JSON.stringify(name).length;
+    if (
+      names.length === LIMITS.importRows ||
+      (names.length > 0 && length + own > LIMITS.argumentBytes / 4)
+    ) {
+      await ask();
+      names = [];
+      length = 0;
+    }
+    names.push(name);
+    length += own;
+  }
+  if (names.length > 0) await ask();
+}
+
 async function expectRoom(
   destination: Destination,
-  tables: readonly StagedTable[],
+  { tables, terms }: Checked,
   service: Service,
 ): Promise<void> {
   const { bytes, quotaBytes, isBackdated } = await destination.room();
+  const overwrites = terms.overwrites === true;
   if (!Number.isFinite(bytes)) return;
   const plain = ((await new ClusterRows(destination).note(PLAIN_TABLES_NOTE)) ?? []) as string[];
   const [growth, room] = [
-    await growthBy(tables, service, plain, isBackdated),
+    await growthBy(tables, service, { plain, isBackdated: isBackdated && !overwrites, overwrites }),
     Math.max(bytes - SPARED_SHARE * quotaBytes, 0),
   ];
   if (growth <= room) return;
+  const otherRemedy = overwrites
+    ? ', or give --replace only the rows and columns that need a correction'
+    : isBackdated
+      ? ''
+      : ', or import when all replicas are connected, because each row then needs less room';
   throw new HearsayError(
     'TOO_LARGE',
     `the rows need about ${describeBytes(Math.ceil(growth))}, but only ${describeBytes(Math.floor(room))} are free below ${100 * (1 - SPARED_SHARE)}% of the quota, so nothing was written: ` +
-      `raise --quota at all replicas${isBackdated ? '' : ', or import when all replicas are connected, because each row then needs less room'}`,
+      `raise --quota at all replicas${otherRemedy}`,
   );
 }
 
@@ -176,21 +249,29 @@ type Written = Record<'added' | 'changed', number>;
 /** Sends one batch at a time, so that parents arrive first, and other clients wait for one batch at most. */
 async function send(
   destination: Destination,
-  { tables, order, progress }: Checked,
+  { tables, order, progress, terms }: Checked,
   onProgress: (done: number) => Promise<void>,
 ): Promise<ReadonlyMap<string, Written>> {
-  const total = tables.reduce((sum, staged) => sum + staged.writtenSize().rows, 0);
+  const total = tables.reduce((sum, staged) => sum + staged.sentSize().rows, 0);
   const written = new Map(tables.map(({ table }) => [table.name, { added: 0, changed: 0 }]));
   const mayLackParents = (table: MergedTable): boolean =>
     tables.some((staged) => staged.table === table && staged.optionalParents.size > 0);
   let sent = 0;
-  for (const batch of batchesOf(order.groups(progress))) {
-    const entries = entriesOf(batch, mayLackParents);
+  const sendBatch = async (
+    batch: Batch,
+    entries: ImportArguments['tables'],
+  ): Promise<readonly number[]> => {
     const counts = await destination
-      .send({ tables: entries, done: batch.done })
+      .send({ tables: entries, done: batch.done, ...terms })
       .catch((error: unknown) => {
         throw error instanceof HearsayError ? interruption(error, sent, total) : error;
       });
+    if (!batch.isSequel) await onProgress(total === 0 ? 1 : (sent += batch.rows.length) / total);
+    return counts;
+  };
+  for (const batch of batchesOf(order.groups(progress))) {
+    const entries = entriesOf(batch, mayLackParents);
+    const counts = await sendBatch(batch, entries);
     if (batch.isSequel) continue;
     for (const [at, entry] of entries.entries())
       (written.get(entry.name) as Written)['changes' in entry ? 'changed' : 'added'] +=
@@ -199,8 +280,14 @@ async function send(
     for (const { table, kind, json } of batch.rows)
       if (kind === 'changes' && Object.keys(JSON.parse(json) as object).length === table.key.length)
         (written.get(table.name) as Written).changed++;
-    await onProgress(total === 0 ? 1 : (sent += batch.rows.length) / total);
   }
+  // An equal row may be an orphan already.
+  for (const staged of tables)
+    for (const batch of batchesOf(staged.confirmedRows().map((row) => ({ rows: [row] }))))
+      await sendBatch(
+        batch,
+        entriesOf(batch, () => true),
+      );
   return written;
 }
 

@@ -41,6 +41,7 @@ export interface Input {
     readonly source?: ExportSource | undefined;
   };
   readonly unit: 'line' | 'row';
+  readonly isCsv: boolean;
   /** Its share in the progress, roughly in bytes. */
   readonly size: number;
   /** `onRead` gets how much of `size` is read. Throws HearsayError INVALID if the rest cannot be read. */

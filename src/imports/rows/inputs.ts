@@ -85,7 +85,18 @@ async function inputsOfFile(
           damaged,
         ),
   );
-  return [{ name, label: path, path, unit: 'line', size, rows, ...(exported && { exported }) }];
+  return [
+    {
+      name,
+      label: path,
+      path,
+      unit: 'line',
+      isCsv: csv !== undefined,
+      size,
+      rows,
+      ...(exported && { exported }),
+    },
+  ];
 }
 
 /** Looks for the mark of an export beside a text file. */
@@ -99,7 +110,7 @@ function exportedAs(
   const mark = EXPORT_MARK.safeParse(
     jsonIn(reading(markPath, () => readFileSync(markPath, 'utf8'))),
   ).data;
-  return mark?.files?.[`${name}.csv`] === sha256Of(content())
+  return (mark?.digests ?? mark?.files)?.[`${name}.csv`] === sha256Of(content())
     ? { mark, source: mark }
     : { source: mark };
 }

@@ -6,6 +6,7 @@ import type { MergedTable, MergedTables } from '../../engine/merged/index.js';
 import { importedColumnsOf } from '../../engine/recorded/index.js';
 import { RESERVED_PREFIX } from '../../engine/sql/index.js';
 import type { SqlValue } from '../../platform/ports/database.js';
+import type { RecordOptions } from '../../platform/ports/source.js';
 import { type ImportingService, versionCheckOf } from './export-version.js';
 import type { Findings } from './findings.js';
 import { Unreadable } from '../cells/faults.js';
@@ -14,6 +15,7 @@ import type { FoundInputs } from './inputs.js';
 import type { Names } from './names.js';
 import { RowCheck, type RowRules } from './row-check.js';
 import { type Origin, type ScratchDatabase, StagedTable } from './stage.js';
+import { rowsWithTimes } from './time-texts.js';
 
 export interface Assignment {
   /** Among the found inputs. */
@@ -67,6 +69,7 @@ export interface ReadingWish extends Omit<RowRules, 'values'> {
   readonly service: ImportingService;
   /** The value of `--converted`. */
   readonly isConverted: boolean;
+  readonly notation: RecordOptions;
 }
 
 export const valuesIn = (
@@ -142,11 +145,16 @@ export class InputReader {
       if (!changed.has(column)) findings.notice(`${findings.placeOf(origin)}: ${what}`);
       changed.add(column);
     });
-    const { service, isConverted } = this.#wish;
+    const { service, isConverted, notation } = this.#wish;
     const expectVersion = isConverted ? null : versionCheckOf(input, table, service);
     let [size, rows] = [0, 0];
     try {
-      for (const { number, fields } of input.rows(target, (read) => (size = read))) {
+      for (const { number, fields } of rowsWithTimes(
+        input,
+        target,
+        notation,
+        (read) => (size = read),
+      )) {
         origin = [index, number];
         expectVersion?.(fields instanceof Unreadable ? {} : fields);
         if (fields instanceof Unreadable) findings.faultAt(origin, fields.why);

@@ -2,9 +2,8 @@
 
 import { counted } from '../../base/text/phrases.js';
 import type { MergedTable, Reference } from '../../engine/merged/index.js';
-import { importedColumnsOf } from '../../engine/recorded/index.js';
-import type { SqlValue } from '../../platform/ports/database.js';
 import type { ClusterRows } from './cluster-rows.js';
+import type { Corrections } from './corrections.js';
 import type { Findings } from './findings.js';
 import { describeValues } from './read-inputs.js';
 import type { Origin, StagedTable } from './stage.js';
@@ -24,11 +23,11 @@ export class RelationCheck {
     this.#findings = findings;
   }
 
-  /** Marks the rows whose keys exist. With `replaces`, it also finds their changes. Yields the part that is done, from 0 to 1. */
-  markExisting(replaces: boolean): AsyncGenerator<number> {
+  /** Marks the rows whose keys exist. With `corrections`, it also finds their changes. Yields the part that is done, from 0 to 1. */
+  markExisting(corrections: Corrections | null): AsyncGenerator<number> {
     return inTurn(
-      [...this.#staged.values()].map((staged) =>
-        replaces ? this.#markChanged(staged) : this.#markExisting(staged),
+      [...this.#staged.values()].map(
+        (staged) => corrections?.mark(staged) ?? this.#markExisting(staged),
       ),
     );
   }
@@ -50,36 +49,6 @@ export class RelationCheck {
     for (const { rows, share } of staged.valuesOf(key)) {
       for (const [{ position }] of await this.#cluster.find(table, key, rows))
         staged.markExisting(position);
-      yield share;
-    }
-  }
-
-  async *#markChanged(staged: StagedTable): AsyncGenerator<number> {
-    const { table, key, kept } = staged;
-    const names = importedColumnsOf(table).map(({ name }) => name);
-    for (const { rows, share } of staged.givenValues()) {
-      for (const [{ position, values }, cells] of await this.#cluster.find(
-        table,
-        key,
-        rows,
-        names,
-      )) {
-        const given = JSON.parse(values.at(-1) as string) as Record<string, SqlValue>;
-        const present = Object.fromEntries(
-          cells.map((cell, at) => [names[at] as string, cell as SqlValue]),
-        );
-        const changes = Object.entries(given).filter(
-          ([name, value]) => key.includes(name) || value !== present[name],
-        );
-        const after = { ...present, ...given };
-        if (changes.length === key.length) staged.markExisting(position);
-        else
-          staged.markChanged(
-            position,
-            JSON.stringify(Object.fromEntries(changes)),
-            kept.map((name) => after[name] ?? null),
-          );
-      }
       yield share;
     }
   }
@@ -130,8 +99,11 @@ export class RelationCheck {
     const key = parent.key.map(({ name }) => name);
     let kept = 0;
     for (const { rows, share } of staged.withoutParentIn(reference, stagedParent)) {
-      const found = await this.#cluster.find(parent, key, rows);
-      const orphans = rows.filter((row) => !found.has(row));
+      const found = await this.#cluster.find(parent, key, rows, key);
+      // SQL finds a datetime in any spelling, but the primary finds a parent by the text of its key.
+      const orphans = rows.filter(
+        (row) => !found.get(row)?.every((cell, at) => cell === row.values[at]),
+      );
       if (staged.optionalParents.has(parent)) kept += orphans.length;
       else
         for (const { origin, values } of orphans)

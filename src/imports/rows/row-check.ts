@@ -35,6 +35,8 @@ export interface RowRules {
    */
   readonly values: 'input' | 'stored' | 'unclear';
   readonly replaces: boolean;
+  /** A new row of a causal table then takes a second write with its values. */
+  readonly overwrites: boolean;
   readonly hasFiles: boolean;
 }
 
@@ -59,7 +61,7 @@ export class RowCheck {
   }
 
   check(read: Fields): CheckedRow {
-    const { values, replaces } = this.#rules;
+    const { values, replaces, overwrites } = this.#rules;
     const fields = values === 'unclear' ? this.#withNulls(read) : read;
     const [faults, lacking]: [string[], string[]] = [[], []];
     let bytes = this.#fixedBytes;
@@ -89,7 +91,7 @@ export class RowCheck {
       kind: values === 'stored' ? 'stored' : 'rows',
       json,
       length: json.length,
-      bytes: bytes + Buffer.byteLength(json),
+      bytes: (overwrites && !this.#table.isForced ? 2 : 1) * bytes + Buffer.byteLength(json),
       stored,
       given: replaces && faults.length === 0 ? storedJson((name) => name in fields) : null,
       lacking: lacking.join(', ') || null,

@@ -52,7 +52,8 @@ export class RowOrder {
     for (const list of this.#lists) {
       const { id, count } = list;
       yield* list.groups();
-      if ((progress[id] ?? 0) < count) yield { rows: [], list: id, before: count, after: count };
+      if ((progress[id] ?? 0) < count)
+        yield { rows: [], progress: { list: id, before: count, after: count } };
     }
   }
 }
@@ -74,7 +75,10 @@ function plainListOf(staged: StagedTable): RowList {
     },
     *groups() {
       for (const row of staged.writtenRows())
-        yield { rows: [row], list: id, before: row.position - 1, after: row.position };
+        yield {
+          rows: [row],
+          progress: { list: id, before: row.position - 1, after: row.position },
+        };
     },
   };
 }
@@ -141,7 +145,8 @@ class RelatedRows implements RowList {
     let before = 0;
     for (const nodes of componentsOf(this.#graph)) {
       const rows = nodes.flatMap((node) => this.#rowAt(node) ?? []);
-      if (rows.length > 0) yield { rows, list: this.id, before, after: before + nodes.length };
+      if (rows.length > 0)
+        yield { rows, progress: { list: this.id, before, after: before + nodes.length } };
       before += nodes.length;
     }
   }

@@ -46,6 +46,7 @@ export async function sqliteInputs(
         path,
         ...(sql.includes(`CONSTRAINT ${MERGED_MARK} `) && { exported: { mark, source } }),
         unit: 'row',
+        isCsv: false,
         // A virtual table may lack its module. That matters only if the table is read.
         size: ROW_BYTES * orElse(count, 0),
         *rows(target, onRead) {

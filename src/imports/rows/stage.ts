@@ -1,7 +1,13 @@
 /** Keeps the checked rows of an import in a temporary database, so that the command's memory does not grow with them. */
 
 import { createHash } from 'node:crypto';
-import type { Column, MergedTable, Reference } from '../../engine/merged/index.js';
+import {
+  type Column,
+  collationOf,
+  datetimesOf,
+  type MergedTable,
+  type Reference,
+} from '../../engine/merged/index.js';
 import type { SqlValue, StateDatabase } from '../../platform/ports/database.js';
 import { fixedBytesOf, type SentRow } from './batches.js';
 import type { CheckedRow } from './row-check.js';
@@ -29,13 +35,19 @@ export interface StagedRow extends SentRow {
   readonly origin: Origin;
 }
 
-/** What the import does with a row. A `removed` row is missing, although an earlier run of this import has passed it. */
-export type Fate = 'new' | 'existing' | 'changed' | 'removed';
+/**
+ * What the import does with a row. A `removed` row is missing, although an earlier run of this import has passed it.
+ * A `confirmed` row is equal, and is written because a site may hold an earlier edit.
+ */
+export type Fate = 'new' | 'existing' | 'changed' | 'confirmed' | 'removed';
 
 /** The rows that one statement visits. */
 const SLICE_ROWS = 1000;
 
+/** Only these rows change what the cluster shows, and so need checks and an order. */
 const isWritten = (row: string): string => `${row}.fate IN ('new', 'changed')`;
+
+const IS_CONFIRMED = "own.fate = 'confirmed'";
 
 /** The rows of one table. Those that the cluster has already, and that stay unchanged, only serve as parents. */
 export class StagedTable {
@@ -56,11 +68,13 @@ export class StagedTable {
   readonly #keptIndexes: readonly number[];
   readonly #referringIndexes: readonly number[];
   readonly #insert: string;
+  readonly #datetimes: readonly string[];
 
   constructor(db: ScratchDatabase, table: MergedTable, columns: readonly Column[]) {
     this.table = table;
     this.key = table.key.map(({ name }) => name);
     this.#db = db;
+    this.#datetimes = datetimesOf(table.description);
     this.#name = `"rows of ${table.name}"`;
     const referring = table.references.flatMap((each) => each.columns);
     const indexesOf = (names: readonly string[]): number[] =>
@@ -71,7 +85,9 @@ export class StagedTable {
     db.exec(`CREATE TABLE ${this.#name} (position INTEGER PRIMARY KEY, fate, input, number, kind, bytes, lacking,
       ${listOf(this.kept)}, json, given, UNIQUE (${listOf(this.key)}))`);
     for (const [at, list] of table.unique.entries())
-      db.exec(`CREATE INDEX "${at} of ${table.name}" ON ${this.#name} (${listOf(list)})`);
+      db.exec(
+        `CREATE INDEX "${at} of ${table.name}" ON ${this.#name} (${list.map((name) => this.#collated(name)).join()})`,
+      );
     this.#insert = `INSERT OR IGNORE INTO ${this.#name} VALUES (?, 'new', ?, ?, ?, ?, ?, ${'?, '.repeat(this.kept.length)}?, ?)`;
   }
 
@@ -91,9 +107,21 @@ export class StagedTable {
         this.referenceDigest.update(JSON.stringify(this.#referringIndexes.map((at) => stored[at])));
       return null;
     }
+    return this.rowWith(key)?.origin ?? null;
+  }
+
+  rowWith(key: readonly SqlValue[]): { readonly origin: Origin; readonly fate: Fate } | null {
     const terms = this.key.map((name) => `${columnOf(name)} = ?`).join(' AND ');
-    const [rival] = this.#db.arrays(`SELECT input, number FROM ${this.#name} WHERE ${terms}`, key);
-    return rival as unknown as Origin;
+    const [row] = this.#db.arrays(
+      `SELECT input, number, fate FROM ${this.#name} WHERE ${terms}`,
+      key,
+    );
+    return row ? { origin: [row[0] as number, row[1] as number], fate: row[2] as Fate } : null;
+  }
+
+  /** A `unique` list compares datetimes by their instant, as at the primary (rule N11). */
+  #collated(name: string): string {
+    return columnOf(name) + collationOf(name, this.#datetimes);
   }
 
   countOf(fate: Fate): number {
@@ -102,10 +130,10 @@ export class StagedTable {
     ])[0]?.[0] as number;
   }
 
-  /** Returns the number of the rows to write, and the length of their JSON. */
-  writtenSize(): { readonly rows: number; readonly length: number } {
+  /** Returns the number of the written and the confirmed rows, and the length of their JSON. */
+  sentSize(): { readonly rows: number; readonly length: number } {
     const [[rows, length] = []] = this.#db.arrays(
-      `SELECT count(*), total(length(json)) FROM ${this.#name} own WHERE ${isWritten('own')}`,
+      `SELECT count(*), total(length(json)) FROM ${this.#name} own WHERE ${isWritten('own')} OR ${IS_CONFIRMED}`,
       [],
     );
     return { rows: rows as number, length: length as number };
@@ -115,12 +143,17 @@ export class StagedTable {
     this.#db.run(`UPDATE ${this.#name} SET fate = 'existing' WHERE position = ?`, [position]);
   }
 
-  /** `changes` has the key and the differing values, and `kept` has the values that those columns will then have. */
-  markChanged(position: number, changes: string, kept: readonly SqlValue[]): void {
+  /** `changes` has the key and the values to write, and `kept` has the values that those columns will then have. */
+  markCorrected(
+    position: number,
+    fate: 'changed' | 'confirmed',
+    changes: string,
+    kept: readonly SqlValue[],
+  ): void {
     const terms = this.kept.map((name) => `${columnOf(name)} = ?`).join();
     this.#db.run(
-      `UPDATE ${this.#name} SET fate = 'changed', kind = 'changes', json = ?, bytes = ?, ${terms} WHERE position = ?`,
-      [changes, fixedBytesOf(this.table) + Buffer.byteLength(changes), ...kept, position],
+      `UPDATE ${this.#name} SET fate = ?, kind = 'changes', json = ?, bytes = ?, ${terms} WHERE position = ?`,
+      [fate, changes, fixedBytesOf(this.table) + Buffer.byteLength(changes), ...kept, position],
     );
   }
 
@@ -132,10 +165,12 @@ export class StagedTable {
     );
   }
 
-  /** Sends an existing row of an export again, whose long texts an earlier run has left incomplete. */
+  /** Sends an existing row of an export again, whose long texts an earlier run has left incomplete. That run has added its counts. */
   markUnfinished(position: number): void {
+    const counters = this.table.counters.map((name) => `, '$.${name}'`).join('');
     this.#db.run(
-      `UPDATE ${this.#name} SET fate = 'changed', kind = 'changes' WHERE position = ? AND fate = 'existing' AND kind = 'stored'`,
+      `UPDATE ${this.#name} SET fate = 'changed', kind = 'changes', json = json_remove(json${counters})
+        WHERE position = ? AND fate = 'existing' AND kind = 'stored'`,
       [position],
     );
   }
@@ -143,6 +178,21 @@ export class StagedTable {
   /** Yields the rows to write that have no null in these columns. Their values are those columns, and then the `others`. */
   valuesOf(columns: readonly string[], others: readonly string[] = []): Generator<Slice> {
     return this.#slices(listOf([...columns, ...others]), isFilled(columns));
+  }
+
+  /** Returns the homes of the rows to write, if the table has a home. */
+  *homes(): Generator<string> {
+    const { home } = this.table.description;
+    if (home === undefined) return;
+    const next = `SELECT ${columnOf(home)} FROM ${this.#name} own WHERE ${isWritten('own')} AND ${columnOf(home)} > ? ORDER BY 1 LIMIT 1`;
+    // A number precedes every text.
+    for (let row: readonly SqlValue[] | undefined = [0]; (row = this.#db.arrays(next, row)[0]);)
+      yield row[0] as string;
+  }
+
+  /** Yields the keys of the rows that the cluster lacks. */
+  newKeys(): Generator<Slice> {
+    return this.#slices(listOf(this.key), "fate = 'new'");
   }
 
   /** Yields the rows' keys, each followed by what `--replace` gives that row. */
@@ -164,9 +214,10 @@ export class StagedTable {
 
   /** Yields the rows to write that repeat these columns of an earlier such row. Their values are that row's origin, and then those columns. */
   duplicatesIn(columns: readonly string[]): Generator<Slice> {
+    const terms = columns.map((name) => `other.${this.#collated(name)} = own.${columnOf(name)}`);
     const first = (column: string): string =>
       `(SELECT other.${column} FROM ${this.#name} other
-        WHERE ${areEqual(columns, columns)} AND ${isWritten('other')} ORDER BY other.position LIMIT 1)`;
+        WHERE ${terms.join(' AND ')} AND ${isWritten('other')} ORDER BY other.position LIMIT 1)`;
     return this.#slices(
       `${first('input')}, ${first('number')}, ${listOf(columns)}`,
       `${first('position')} < own.position`,
@@ -186,9 +237,14 @@ export class StagedTable {
       for (const row of rows) yield this.#rowOf(row);
   }
 
+  *confirmedRows(): Generator<StagedRow> {
+    for (const { rows } of this.#slices('kind, json, bytes', '1', IS_CONFIRMED))
+      for (const row of rows) yield this.#rowOf(row);
+  }
+
   /** Returns null if the row is not written. */
   writtenRowAt(position: number): StagedRow | null {
-    const [row] = this.#select('kind, json, bytes', '1', position, position);
+    const [row] = this.#select('kind, json, bytes', isWritten('own'), position, position);
     return row ? this.#rowOf(row) : null;
   }
 
@@ -197,16 +253,19 @@ export class StagedTable {
     return { table: this.table, kind, json, length: json.length, bytes, position, origin };
   }
 
-  *#slices(values: string, condition: string): Generator<Slice> {
+  *#slices(values: string, condition: string, fates = isWritten('own')): Generator<Slice> {
     for (let first = 1; first <= this.count; first += SLICE_ROWS) {
       const last = Math.min(first + SLICE_ROWS - 1, this.count);
-      yield { rows: this.#select(values, condition, first, last), share: last / this.count };
+      yield {
+        rows: this.#select(values, `${fates} AND ${condition}`, first, last),
+        share: last / this.count,
+      };
     }
   }
 
   #select(values: string, condition: string, first: number, last: number): StagedValues[] {
     const sql = `SELECT position, input, number, ${values} FROM ${this.#name} own
-      WHERE own.position BETWEEN ? AND ? AND ${isWritten('own')} AND ${condition} ORDER BY position`;
+      WHERE own.position BETWEEN ? AND ? AND ${condition} ORDER BY position`;
     return this.#db.arrays(sql, [first, last]).map((row) => ({
       position: row[0] as number,
       origin: [row[1] as number, row[2] as number],

@@ -4,7 +4,7 @@ import { isPlainObject } from '../../base/any-realm.js';
 import { show } from '../../base/text/phrases.js';
 import { type Column, JSON_TEXT } from '../../engine/merged/index.js';
 import type { RecordOptions, SourceRow } from '../../platform/ports/source.js';
-import { Unreadable, wrongAt } from '../cells/faults.js';
+import { expectWidth, Unreadable, wrongAt } from '../cells/faults.js';
 import type { Match } from '../cells/headings.js';
 import { digitsOf, isPrintedNumber, parseJson, withNumbers } from '../cells/json-values.js';
 import { typedRows, type TypedTable } from '../cells/typed-rows.js';
@@ -108,6 +108,7 @@ export function* jsonRows(
     if (!isPlainObject(object))
       return new Unreadable(`must be an object, not ${show(line.trim())}`);
     const [names, values] = [Object.keys(object), Object.values(object)];
+    expectWidth({ file: path }, number, names.length, 'field');
     const shape = JSON.stringify(names);
     if (shapes.size === SHAPES) shapes.clear();
     const match = shapes.get(shape) ?? target.match(names);

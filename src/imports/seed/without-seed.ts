@@ -3,6 +3,7 @@
 import { statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename } from 'node:path';
+import { openScratchDatabase } from '../../engine/sqlite/index.js';
 import type { StateDatabase } from '../../platform/ports/database.js';
 import { sha256Of } from '../formats/export-mark.js';
 import { piecesOf, type Reading } from '../formats/files.js';
@@ -30,7 +31,7 @@ export async function importWithoutSeed(
 ): Promise<void> {
   db.begin();
   const summary = await importRows(initialState(db, request.service), request, {
-    folder: folder ?? tmpdir(),
+    openScratch: () => openScratchDatabase(folder ?? tmpdir()),
     print,
     showing: (verb, work) =>
       work(async (done) => onProgress((verb === 'checking' ? done : 1 + done) / 2)),

@@ -2,7 +2,7 @@
 
 import { HearsayError } from '../../base/errors.js';
 import { isName, nameOf } from '../../base/ids.js';
-import { IMPORT } from '../../base/import-update.js';
+import { IMPORT, type ImportArguments } from '../../base/import-update.js';
 import { isSlipOf, listed, show } from '../../base/text/phrases.js';
 import type { Tried } from '../../engine/execution/index.js';
 import type { DeclaredHomes } from '../../engine/recorded/index.js';
@@ -83,6 +83,23 @@ export class HomeGuard implements DriverPart {
     const inForce = service.homesInForce;
     if (state.self.branch !== undefined)
       return isEmpty(inForce) ? undefined : this.#objectionAtBranch(tried);
+    const planned = body.operation === IMPORT.name && (body.args as ImportArguments).homes;
+    if (!planned) return this.#objectionToWrites(body, tried);
+    // An import asks about its homes before it writes any row (rule N21).
+    const { table, names, confirmed } = planned;
+    const homeRows = new Map([[table, new Set(names)]]);
+    return (
+      this.#objectionToWrites(body, { ...tried, homeRows }) ??
+      names
+        .values()
+        .filter((name) => !confirmed.includes(name))
+        .map((name) => this.#objectionToSlip(name))
+        .find((objection) => objection !== undefined)
+    );
+  }
+
+  #objectionToWrites(body: UpdateBody, tried: Tried): Objection | undefined {
+    const inForce = this.#context.service.homesInForce;
     return (
       (isEmpty(inForce) ? undefined : this.#objectionAtPrimary(body, tried)) ??
       this.#objectionInRefill(body, tried)
@@ -183,7 +200,7 @@ export class HomeGuard implements DriverPart {
     if (meant === undefined) return undefined;
     return {
       code: 'INVALID',
-      message: `no branch is named ${show(home)}; did you mean ${meant}? If the office is to run this home, import a row of it first`,
+      message: `no branch is named ${show(home)}; did you mean ${meant}? If the office is to run this home, import a row of it with --new-homes`,
     };
   }
 

@@ -13,6 +13,7 @@ import {
 import { listOf, oneOf, text, valueType, wholeNumber } from '../../platform/flags/values.js';
 import type { RecordOptions } from '../../platform/ports/source.js';
 import type { Service } from '../../engine/service/define.js';
+import { openScratchDatabase } from '../../engine/sqlite/index.js';
 import { DEFAULT_ADMINISTRATOR } from '../../server/flags.js';
 import { DEFAULT_SERVICE, SERVICE } from '../../server/service-flags.js';
 import { pause } from '../../platform/runtime/retry.js';
@@ -50,7 +51,11 @@ const READING = {
   header: flag('--header LINE', "the number of the header's line", wholeNumber(1, 1_000_000)),
   totals: flag('--totals', 'what to do with rows that look like totals', oneOf(['skip', 'keep'])),
   decimal: flag('--decimal SIGN', 'the decimal sign in CSV files: . or ,', oneOf(['.', ','])),
-  dates: flag('--dates', 'the order of dates in CSV files', oneOf(['day-first', 'month-first'])),
+  dates: flag(
+    '--dates',
+    'the order of day and month in dates',
+    oneOf(['day-first', 'month-first']),
+  ),
   null: flag(
     '--null TEXT',
     "the cell that stands for no value, such as NULL; '' if only an empty cell does",
@@ -67,6 +72,13 @@ const FOR_RUNNING_CLUSTER = {
   replaces: toggle(
     '--replace',
     'also update the rows whose keys exist, in the columns that the files have',
+  ),
+  setsCounters: toggle('--counters', "with --replace, also give existing rows the files' counts"),
+  hasNewCodes: toggle('--new-codes', "accept a code such as 17 in place of the cluster's 0017"),
+  newHomes: flag(
+    '--new-homes NAME,…',
+    "accept these homes, although they resemble a branch's name",
+    listOf(text),
   ),
   isAgain: toggle(
     '--again',
@@ -119,6 +131,8 @@ export const importCommand = command({
       throw usageError(
         '--data DIR is missing for a new cluster, or --service FILE for a running one',
       );
+    if (given.has('--counters') && !given.has('--replace'))
+      throw usageError('--counters needs --replace; a new row always gets its counts');
     const flags = Object.values(FOR_RUNNING_CLUSTER).flatMap(({ syntax }) => syntax);
     const why = '--data prepares a new cluster; omit it to fill a running one';
     forbid(
@@ -166,6 +180,9 @@ function fillRunningCluster(
     values,
     isConverted: options.isConverted,
     replaces,
+    setsCounters: options.setsCounters,
+    hasNewCodes: options.hasNewCodes,
+    newHomes: options.newHomes,
     isAgain,
     isDryRun,
     notation: readingIn(options),
@@ -197,7 +214,7 @@ function fillRunningCluster(
         runningCluster(client, service),
         { ...request, storeFiles },
         {
-          folder: tmpdir(),
+          openScratch: () => openScratchDatabase(tmpdir()),
           print: new Notices(stderr).say,
           showing: (verb, work) =>
             showingProgress(path, stderr, (show) => work((done) => (show(done), rest())), verb),

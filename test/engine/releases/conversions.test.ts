@@ -379,6 +379,21 @@ describe('a conversion', () => {
     ]);
   });
 
+  it('reports two spellings of one instant as a duplicate', () => {
+    const earlier = build({ t: { key, columns: { v: text } } });
+    const replica = new Replica(stored, earlier);
+    for (const [id, v] of ['2026-03-01 09:00:00Z', '2026-03-01 10:00:00+01:00'].entries())
+      replica.engine.apply(bodyOf(earlier, id + 1, ['put', 't', { id, v }]));
+    const v = z.iso.datetime({ offset: true });
+    replica.start(
+      build(
+        { t: { key, columns: { v }, ordering: 'forced', unique: [['v']] } },
+        convert("FROM TEXT TO TEXT USING replace(v, ' ', 'T') ELSE '1970-01-01T00:00:00Z'"),
+      ),
+    );
+    expect([...harmsOfConversions(stored, 2)].join()).to.include('equal values despite `unique`');
+  });
+
   describe('in any order of writes and releases', () => {
     // Version 2 adds the tip and a table. Versions 3 and 4 convert both, and version 4 renames the price.
     const tablesOf = (price: object, tip?: z.ZodType) => ({

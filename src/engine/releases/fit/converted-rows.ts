@@ -5,6 +5,7 @@ import type { SqlValue, StateDatabase } from '../../../platform/ports/database.j
 import type { Column } from '../../merged/column.js';
 import { whyNotFit } from '../../merged/column-fit.js';
 import type { Conversion } from '../../merged/conversion.js';
+import { collatedListOf, datetimesOf } from '../../merged/datetime-columns.js';
 import { type LostValue, takeConverted } from '../../merged/lost-values.js';
 import { listOf } from '../../merged/stored-layout.js';
 import type { MergedTable } from '../../merged/table.js';
@@ -80,7 +81,8 @@ function* misfitsOf(db: StateDatabase, table: MergedTable, column: Column): Gene
   const gives = `a migration gives ${name}.${column.name}`;
   const rejected = rejectedRowsOf(db, table, column);
   if (rejected !== null) yield `${gives} a value that its schema rejects, ${rejected}`;
-  for (const list of unique.filter((each) => each.includes(column.name)).map(listOf)) {
+  for (const names of unique.filter((each) => each.includes(column.name))) {
+    const list = collatedListOf(names, datetimesOf(description));
     const repeated = `(${list}) IN (SELECT ${list} FROM "${name}" GROUP BY ${list} HAVING count(*) > 1)`;
     const rows = rowsNamed(db, description, repeated);
     if (rows !== null) yield `${gives} equal values despite \`unique\`, in ${rows}`;
