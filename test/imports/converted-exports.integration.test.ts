@@ -109,6 +109,22 @@ describe('an export after a conversion from euros to cents', () => {
     );
   });
 
+  it('becomes a new project, whose printed import runs', async () => {
+    const { stdout } = await runCommand(
+      'new',
+      shop.path('next'),
+      '--from',
+      shop.path('one.sqlite'),
+    );
+    const flags = /--service next\.js(.*)/.exec(stdout)?.[1]?.split(' ').slice(1) ?? [];
+    const file = shop.path('next/next.js');
+    const next = await startCluster({ service: await loadService(file), replicas: 1 });
+    const place = ['--service', file, '--frontend', next.frontends.join()];
+    await succeed('import', shop.path('one.sqlite'), ...place, ...flags).finally(() =>
+      next.close(),
+    );
+  });
+
   it('needs --converted after an edit', async () => {
     shop.write('euros/items.csv', 'id,price\n1,1300');
     await expectRefused('pass --converted', 'euros/items.csv');

@@ -1,6 +1,6 @@
 /**
- * The CSV files that `hearsay export` writes. Built-in services match their import format; others get one file per
- * table.
+ * The CSV files that `hearsay export` writes, and the rows that it omits. Built-in services match their import format;
+ * others get one file per table.
  */
 
 const MOVIES = {
@@ -46,6 +46,20 @@ const EXPORTS = new Map<string, Readonly<Record<string, string>>>([
   ['hungry', HUNGRY],
   ['kv', KV],
 ]);
+
+const TOMBSTONES = new Map([
+  ['kv', { deleted_entries: 'entries WHERE value IS NULL' }],
+  [
+    'movies',
+    { deleted_ratings: 'ratings WHERE half_stars IS NULL', deleted_tags: 'tags WHERE NOT present' },
+  ],
+] as [string, Record<string, string>][]);
+
+/** Returns the statements that delete a built-in service's tombstones. Each needs its index, which another service of that name lacks. */
+export const tombstoneRemovalsOf = (service: string, indexes: readonly string[]): string[] =>
+  Object.entries(TOMBSTONES.get(service) ?? {}).flatMap(([index, rows]) =>
+    indexes.includes(index) ? `DELETE FROM ${rows}` : [],
+  );
 
 /** SELECT statements by the names of their files; `tables` are those that the database has. */
 export function exportsOf(

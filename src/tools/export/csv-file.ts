@@ -9,6 +9,7 @@ const PIECE_LENGTH = 1_000_000;
 export function* asCsv(
   database: StateDatabase,
   sql: string,
+  form: { readonly keepsCodes: boolean },
 ): Generator<Uint8Array, void, undefined> {
   // The join yields a row with the column names without running the query.
   const [first = {}] = database.all(
@@ -16,7 +17,7 @@ export function* asCsv(
   );
   let text = csvLine(Object.keys(first));
   for (const row of database.walkExactly(sql)) {
-    text += csvLine(row);
+    text += csvLine(row, form);
     if (text.length < PIECE_LENGTH) continue;
     yield Buffer.from(text);
     text = '';

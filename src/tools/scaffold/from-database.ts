@@ -5,6 +5,7 @@ import { HearsayError } from '../../base/errors.js';
 import { counted } from '../../base/text/phrases.js';
 import { printable } from '../../base/text/printable.js';
 import { closestTo, entryFor, keyOf } from '../../imports/cells/headings.js';
+import { versionsIn } from '../../imports/rows/export-version.js';
 import { readOldSchema } from './old-schema.js';
 import { type PlannedTable, planTables } from './planned-tables.js';
 import { serviceText } from './service-text.js';
@@ -24,9 +25,9 @@ export async function projectFromDatabase(
   folder: string,
   allowsLosses: boolean,
 ): Promise<DatabaseProject> {
-  const { tables, others } = await inSqliteFile(file, (database) => {
+  const { tables, others, latestConversion } = await inSqliteFile(file, (database) => {
     const schema = readOldSchema(database);
-    return { tables: planTables(schema), others: schema.others };
+    return { tables: planTables(schema), others: schema.others, ...versionsIn(database) };
   });
   if (tables.length === 0)
     throw new HearsayError('INVALID', `${file} has no tables: name another file, or omit --from`);
@@ -44,6 +45,8 @@ export async function projectFromDatabase(
     `npx hearsay import ${shellWord(relative(folder, file))} --service ${name}.js`,
     ...(renames === '' ? [] : [`--map ${shellWord(renames)}`]),
     ...(ignored === '' ? [] : [`--ignore ${shellWord(ignored)}`]),
+    // The new service begins with the converted values.
+    ...(latestConversion ? ['--converted'] : []),
   ].join(' ');
   const service = serviceText(name, basename(file), tables, others);
   const comments = service.match(/^ *\/\/ (?:Left out|Lost): /gm)?.length ?? 0;

@@ -1,6 +1,6 @@
 /** Describes the tables of an existing SQLite database, and the values that they hold. */
 
-import { MERGED_MARK } from '../../engine/merged/index.js';
+import { MERGED_MARK, PREFIX_MARK, RECENT_WRITES } from '../../engine/merged/index.js';
 import { type Piece, piecesOf, quoted, RESERVED_PREFIX } from '../../engine/sql/index.js';
 import type { Database, SqlValue } from '../../platform/ports/database.js';
 
@@ -99,7 +99,9 @@ const CONSTANT = /^(?:[-+]?[\d.]+(?:e[-+]?\d+)?|'(?:[^']|'')*'|null|true|false)$
 
 export function readOldSchema(db: Database): OldSchema {
   const all = db.all<{ name: string; type: string; sql: string }>(OBJECTS);
-  const isExport = all.some(({ sql }) => sql.includes(`CONSTRAINT ${MERGED_MARK} `));
+  const isExport = all.some(
+    ({ name, sql }) => name === RECENT_WRITES || sql.includes(`CONSTRAINT ${MERGED_MARK} `),
+  );
   const objects = all.filter(({ name }) => !isExport || !RESERVED_PREFIX.test(name));
   const virtual = objects.filter(({ sql }) => piecesOf(sql)[1]?.word === 'virtual');
   const others = objects.filter((each) => each.type === 'view' || virtual.includes(each));
@@ -162,7 +164,9 @@ function tableOf(db: Database, name: string, sql: string): OldTable {
     foreignKeys: foreignKeysOf(db, name),
     checks: definitions.flatMap(({ word, start }, at) => {
       const next = definitions[at + 1];
-      return word === 'check' && next
+      // An export marks each list of `removeBy` with a check that always holds.
+      const isMark = definitions[at - 1]?.word.startsWith(PREFIX_MARK) === true;
+      return word === 'check' && next && !isMark
         ? { sql: sql.slice(start, next.end), condition: next.inside }
         : [];
     }),

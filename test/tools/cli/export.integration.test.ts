@@ -84,6 +84,37 @@ describe('hearsay export', () => {
     }
   });
 
+  const DELETIONS = {
+    kv: [
+      ['set', { key: 'withdrawn-9', value: 1 }],
+      ['delete', { key: 'withdrawn-9' }],
+      ['set', { key: 'kept', value: 1 }],
+    ],
+    movies: [
+      ['tag', { movieId: 1, tag: 'withdrawn-9' }],
+      ['untag', { movieId: 1, tag: 'withdrawn-9' }],
+      ['rate', { movieId: 1, rating: 4.5 }],
+      ['delete', { movieId: 1 }],
+    ],
+  } as const;
+
+  for (const [name, updates] of Object.entries(DELETIONS))
+    it(`omits what was deleted in ${name}, and gives a file that "hearsay new" takes`, async () => {
+      const service = serviceByName(name);
+      const stateHash = await made(service, updates);
+      const to = join(folder, 'data.sqlite');
+      await run(to, 'sqlite');
+      expect(readFileSync(to).includes('withdrawn-9')).to.equal(false);
+      const database = await openSqlDatabase();
+      database.load(readFileSync(to));
+      expect(service.stateHash(database)).to.equal(stateHash);
+      if (name === 'movies')
+        expect(database.all('SELECT * FROM ratings WHERE half_stars IS NULL')).to.eql([]);
+      database.close();
+      expect(await runLine(['new', join(folder, 'next'), '--from', to])).to.equal(0);
+      expect(readFileSync(join(folder, 'next/next.js'), 'utf8')).not.to.include('hearsay_');
+    });
+
   it('gives the menu of a shop as the same menu', async () => {
     const hungry = serviceByName('hungry');
     const stateHash = await made(hungry, []);

@@ -128,12 +128,16 @@ export const exportCommand = command({
         }
         // The cut of a replay is no position in the feed, so its report replaces the cursor.
         const details = taken.report ?? `cursor ${cursorOf(taken)}`;
-        const whole = await portableImage(decodeSnapshot(taken.snapshot).database, transfer);
+        const { header } = taken;
+        const whole = await portableImage(
+          header.service,
+          decodeSnapshot(taken.snapshot).database,
+          transfer,
+        );
         const { database, leftEmpty, lines } =
           where === undefined
             ? { database: whole, leftEmpty: [], lines: [] }
             : await selectRows(whole, where, transfer);
-        const { header } = taken;
         const mark = { schemaHash: header.schemaHash, takenAt: header.takenAt, leftEmpty };
         // Recent writes hold the keys of removed rows and overwritten values. An older backup also has free pages.
         const rows = {
@@ -232,9 +236,11 @@ async function write(
   await writing(to, () => makeDirectory(to));
   const names = await inDatabase(database, onProgress, async (state) => {
     const files = Object.entries(exportsOf(service, tablesIn(state)));
+    // Only declared tables can return as a correction.
+    const keepsCodes = hasDeclaredTables(state);
     for (const [name, sql] of files) {
       const file = join(to, name);
-      await writing(file, () => writeFileAtomically(file, asCsv(state, sql)));
+      await writing(file, () => writeFileAtomically(file, asCsv(state, sql, { keepsCodes })));
     }
     if (hasDeclaredTables(state)) {
       const digests = files.map(([name]): [string, string] => [
@@ -242,7 +248,7 @@ async function write(
         sha256Of(piecesOf(join(to, name), 0, Number.POSITIVE_INFINITY)),
       ]);
       const text = JSON.stringify(
-        { ...mark, ...versionsIn(state), files: Object.fromEntries(digests) },
+        { ...mark, ...versionsIn(state), digests: Object.fromEntries(digests) },
         null,
         2,
       );
