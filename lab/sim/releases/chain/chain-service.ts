@@ -30,15 +30,24 @@ export const receiptsIn = (db: Database, version: number, shop: string): Receipt
 export const stockIn = (db: Database, shop: string): number | undefined =>
   db.get<{ count: number }>('SELECT count FROM stock WHERE shop = ?', [shop])?.count;
 
+export const priceIn = (db: Database, version: number, item: string) =>
+  db.get<{ cents: number; sold: number }>(
+    'SELECT round(amount * ?) AS cents, sold FROM prices WHERE item = ?',
+    [centsPerUnit(version), item],
+  );
+
 export function chainService(version: 1 | 2): Service {
   const [shop, tag, cents] = [z.string(), z.string(), z.int()];
+  const item = z.string();
   const amount = version === 1 ? z.number() : z.int();
   const ofShop = { ordering: 'forced', home: 'shop' } as const;
   return defineService({
     name: 'chain',
     version,
-    migrations: version === 1 ? {} : { 2: toCents('receipts') },
+    migrations: version === 1 ? {} : { 2: `${toCents('receipts')}; ${toCents('prices')}` },
     tables: {
+      prices: { key: { item }, columns: { amount }, counters: ['sold'] },
+      shelves: { ...ofShop, key: { shop, item } },
       stock: { ...ofShop, key: { shop }, columns: { count: z.int() } },
       receipts: {
         ...ofShop,
@@ -49,6 +58,23 @@ export function chainService(version: 1 | 2): Service {
     },
     queries: {},
     updates: {
+      offer: {
+        ordering: 'causal',
+        args: z.object({ item, cents }),
+        apply: (db, { item, cents }) =>
+          db.put('prices', { item, amount: cents / centsPerUnit(version) }),
+      },
+      reprice: {
+        ordering: 'causal',
+        args: z.object({ item, cents }),
+        apply: (db, { item, cents }) =>
+          db.patch('prices', { item }, { amount: cents / centsPerUnit(version) }),
+      },
+      count: {
+        ordering: 'causal',
+        args: z.object({ item }),
+        apply: (db, key) => db.add('prices', key, { sold: 1 }),
+      },
       open: {
         ...ofShop,
         args: z.object({ shop }),

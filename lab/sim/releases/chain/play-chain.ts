@@ -1,4 +1,4 @@
-/** Plays one seed in which shops sell through cuts, a conversion, a refill of their office, and a clock that is years behind. */
+/** Plays one seed in which shops sell, and imports correct their prices, through cuts, a conversion, a refill of their office, and a clock that is years behind. */
 
 import { thrownText } from '../../../../src/base/errors.js';
 import type { Random } from '../../../../src/base/random.js';
@@ -13,6 +13,7 @@ import { World } from '../../world.js';
 import { whenRight } from '../conversions/wait-for.js';
 import type { ReleasesReport } from '../play-releases.js';
 import { chainService, type Receipt, receiptsIn, WEB } from './chain-service.js';
+import { PriceLists } from './price-lists.js';
 import { Tills } from './tills.js';
 
 const YEARS_MS = 8 * 365 * 24 * 3_600_000;
@@ -31,6 +32,7 @@ class Play {
   readonly #world: World;
   readonly #random: Random;
   readonly #tills: Tills;
+  readonly #prices: PriceLists;
   readonly #converted = chainService(2);
   readonly #violations: string[] = [];
   readonly #reached = new Set<string>();
@@ -54,6 +56,7 @@ class Play {
     );
     this.#random = this.#world.random.child('chain');
     this.#tills = new Tills(this.#world);
+    this.#prices = new PriceLists(this.#world, (what) => this.#reached.add(what));
   }
 
   async run(): Promise<ReleasesReport> {
@@ -65,7 +68,13 @@ class Play {
       this.#violations.push(`STOPPED: ${thrownText(error)}`);
     }
     await world.close();
-    const found = [world.halted, this.#tills.violations, this.#violations, world.brokenRules()];
+    const found = [
+      world.halted,
+      this.#tills.violations,
+      this.#prices.violations,
+      this.#violations,
+      world.brokenRules(),
+    ];
     return {
       plan: `members: ${world.replicas.length}, ${this.#steps.join(', ')}`,
       violations: [...new Set(found.flat())],
@@ -87,6 +96,8 @@ class Play {
     insert('conversion', () => this.#release());
     insert('slow clock', () => this.#startWithSlowClock(random.pick(this.#world.branches)));
     await this.#tills.open();
+    await this.#prices.open();
+    await this.#rest();
     for (const [name, run] of steps) {
       for (const branch of this.#world.branches) this.#setLink(branch, random.chance(2, 3));
       await this.#trade();
@@ -102,6 +113,7 @@ class Play {
       await this.#tills.trade();
       await this.#world.pause(50 + this.#random.below(1500));
     }
+    await this.#prices.trade();
   }
 
   #setLink(branch: ReplicaHost, isUp: boolean): void {
@@ -119,6 +131,7 @@ class Play {
     const state = await backUp(this.#world, { refill: true, at: [first.name] });
     const receipts = receiptsIn(first.database as Database, first.service.version, WEB);
     this.#backup = { state, receipts };
+    this.#prices.model.onBackup();
   }
 
   async #refill(): Promise<void> {
@@ -129,6 +142,7 @@ class Play {
     await world.pause(1000);
     if (this.#tills.onOfficeLost(receipts) > 0)
       this.#reached.add("refilled sales of the office's home");
+    this.#prices.model.onOfficeLost();
     world.restore(state);
     await Promise.all(world.replicas.map((member) => member.start()));
     await this.#trade();
@@ -189,12 +203,15 @@ class Play {
       this.#setLink(branch, true);
       if (branch.service !== this.#converted) await this.#restart(branch, this.#converted);
     }
-    const wrong = (): string[] => world.sites.flatMap((site) => this.#tills.wrongAt(site));
+    const wrong = (): string[] =>
+      world.sites.flatMap((site) => [...this.#tills.wrongAt(site), ...this.#prices.wrongAt(site)]);
     await whenRight(world, wrong);
     await this.#rest();
     await this.#tills.sellEverywhere();
     await this.#rest();
     this.#violations.push(...wrong());
+    await this.#prices.takeStock();
+    await this.#rest();
     if (new Set(world.sites.map((site) => site.stateHash())).size > 1)
       this.#violations.push('SPLIT: the sites have different states');
   }
