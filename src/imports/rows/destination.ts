@@ -38,6 +38,9 @@ interface Room {
 /** Later updates wait longer, so that an import outlasts a failover or a restart. */
 const FIRST_ANSWER_MS = 10_000;
 
+const EARLIER_RELEASE =
+  "a member or front end runs an earlier hearsay, which cannot check homes or correct an absent site's edits: upgrade all members and front ends first";
+
 const SAME_BUILD = 'give --service the build that the cluster runs';
 
 export function runningCluster(
@@ -47,12 +50,14 @@ export function runningCluster(
   let hasReadStale = false;
 
   async function update(args: ImportArguments, timeoutMs: number): Promise<ImportResult> {
-    const result = (await client.update(IMPORT.name, args, { timeoutMs })).result as ImportResult;
-    if (result.overwrites === args.overwrites) return result;
-    throw new HearsayError(
-      'VERSION',
-      'the primary or the front end runs hearsay 0.9.0, so the earlier edits of a branch or an absent member could win over --replace: upgrade all members and front ends first',
-    );
+    const answer = await client.update(IMPORT.name, args, { timeoutMs }).catch((error: unknown) => {
+      const isUnknown =
+        error instanceof HearsayError && error.message.includes('takes no argument');
+      throw isUnknown ? new HearsayError('VERSION', EARLIER_RELEASE, { cause: error }) : error;
+    });
+    const result = answer.result as ImportResult;
+    if (result.overwrites !== args.overwrites) throw new HearsayError('VERSION', EARLIER_RELEASE);
+    return result;
   }
 
   /** The primary reads the rows as its own version does (rule N22). */
