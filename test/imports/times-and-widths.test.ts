@@ -95,6 +95,9 @@ for (const [format, filesOf] of Object.entries(FORMATS))
 
     it('needs a zone, unless the column is local', async () => {
       const texts = ['2026-03-01 10:00:00'];
+      expect(await read(z.iso.datetime({ local: true }), ['46085.5'])).to.include(
+        'must be a time, such as',
+      );
       expect(await read(z.iso.datetime(), texts)).to.include('must be a time with its zone');
       expect(await read(z.iso.datetime({ local: true }), texts)).to.deep.equal([
         '2026-03-01T10:00:00',

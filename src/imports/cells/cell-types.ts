@@ -27,8 +27,6 @@ export const TEXT_CELL = 'text';
 /** Such a cell is parsed once for all alternatives of its column. */
 export const JSON_CELL = 'JSON';
 
-const MOMENT = 'a time with its zone, such as 2024-12-31T18:30:00Z';
-
 const truthMeanings = (text: string): Meaning[] =>
   TRUE.test(text) || FALSE.test(text) ? [{ value: TRUE.test(text) }] : [];
 
@@ -57,7 +55,8 @@ function readerOf(schema: z.ZodType): Reader {
     return ['a whole number', (text) => (/^-?\d+$/.test(text) ? [{ value: BigInt(text) }] : [])];
   if (type === 'enum') return choiceReader((schema as z.ZodEnum).options);
   if (type === 'literal') return choiceReader([...(schema as z.ZodLiteral).values]);
-  if (type === 'date') return [`a date, or ${MOMENT}`, instantMeanings];
+  if (type === 'date')
+    return ['a date, or a time with its zone, such as 2024-12-31T18:30:00Z', instantMeanings];
   if (['array', 'tuple', 'object', 'record'].includes(type)) return [JSON_CELL, () => []];
   const { format } = schema as z.ZodString;
   if (format === 'date') return ['a date such as 2024-12-31', dateMeanings];
@@ -86,18 +85,20 @@ function datetimeReader(schema: z.ZodType): Reader {
       return value === undefined ? [] : { ...meaning, value };
     });
   };
-  if (precision === null) return [MOMENT, meaningsOf];
-  const [example] = spellingsOf(
-    { local: '2024-12-31T18:30:00', fraction: '', zone: 'Z' },
+  const [local = ''] = spellingsOf(
+    { local: '2024-12-31T18:30:00', fraction: '', zone: '' },
     precision,
   );
-  const unit =
-    precision < 0
-      ? 'in whole minutes'
-      : precision === 0
-        ? 'in whole seconds'
-        : `with at most ${counted(precision, 'decimal')}`;
-  return [`a time with its zone, ${unit}, such as ${example}`, meaningsOf];
+  const [kind, example] = isValid(local)
+    ? ['a time', local]
+    : ['a time with its zone', `${local}Z`];
+  return [`${kind}${unitOf(precision)}, such as ${example}`, meaningsOf];
+}
+
+function unitOf(precision: number | null): string {
+  if (precision === null) return '';
+  if (precision > 0) return `, with at most ${counted(precision, 'decimal')}`;
+  return precision === 0 ? ', in whole seconds' : ', in whole minutes';
 }
 
 /** A time without a zone would depend on the machine. */
