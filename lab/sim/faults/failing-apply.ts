@@ -63,6 +63,10 @@ export function withTraps(service: Service): Service {
     recording: recordingWithTraps(service.recording),
     operations: [...service.operations, ...traps],
     orderingOf: (operation) => ORDERINGS.get(operation) ?? service.orderingOf(operation),
+    completeSchemaOf: (operation) =>
+      ORDERINGS.has(operation)
+        ? { properties: {}, additionalProperties: {} }
+        : service.completeSchemaOf(operation),
     parse(kind, operation, args, user) {
       if (!ORDERINGS.has(operation)) return service.parse(kind, operation, args, user);
       if ('isInvalid' in (args as Arguments))
