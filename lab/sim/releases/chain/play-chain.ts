@@ -192,6 +192,7 @@ class Play {
     await branch.crash();
     await this.#world.pause(POWER_CUT_MS);
     branch.stepClock(-YEARS_MS);
+    this.#prices.slowClocks.add(branch);
     await branch.start();
     await this.#expectSale(branch);
     this.#reached.add('a slow clock');

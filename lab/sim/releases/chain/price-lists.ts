@@ -8,14 +8,15 @@ import type { Random } from '../../../../src/base/random.js';
 import { openSqlDatabase } from '../../../../src/engine/sqlite/index.js';
 import { runningCluster } from '../../../../src/imports/rows/destination.js';
 import { type ImportRequest, importRows } from '../../../../src/imports/rows/import-rows.js';
+import { CLOCK_WRONG_MS } from '../../../../src/replica/gossip/retention/clocks.js';
 import type { ReplicaHost } from '../../hosts/replica-host.js';
 import type { World } from '../../world.js';
 import { clientAt, HASTY_MS } from '../site-client.js';
 import { centsPerUnit, priceIn, WEB } from './chain-service.js';
-import { PriceModel } from './price-model.js';
+import { type Effect, PriceModel } from './price-model.js';
 
-/** Every site has these from the start. Only they are counted. */
-const STAPLES = ['tea', 'jam', 'oil', 'rye'];
+/** Every site has these from the start, and only they are counted. With fewer, later writes would hide most faults. */
+const STAPLES = Array.from({ length: 24 }, (_, at) => `staple-${at}`);
 /** The count in every price list, which is soon outdated. */
 const LISTED_COUNT = 5;
 /** Exceeds the difference between two sites' clocks. */
@@ -34,6 +35,8 @@ type Flags = Pick<ImportRequest, 'replaces' | 'setsCounters' | 'isDryRun'>;
 export class PriceLists {
   readonly violations: string[] = [];
   readonly model = new PriceModel();
+  /** Without its link, such a branch heeds no till whose clock is only a little later than its data (rule K10). */
+  readonly slowClocks = new Set<ReplicaHost>();
   readonly #world: World;
   readonly #random: Random;
   readonly #reach: (what: string) => void;
@@ -50,7 +53,7 @@ export class PriceLists {
     const error = await this.#import({ prices }, {});
     if (error !== null) throw error;
     for (const [item, cents] of prices)
-      this.model.note({ item, cents, sold: LISTED_COUNT, isAtOffice: true, fate: 'done' });
+      this.#note({ item, cents, sold: LISTED_COUNT, isAtOffice: true, fate: 'done' });
   }
 
   /** Makes some edits, and then often imports a list. */
@@ -65,7 +68,7 @@ export class PriceLists {
     const prices = new Map<string, number>();
     for (const item of replaces ? new Set(items) : [items[0] as string, ...STAPLES]) {
       const present = priceAt(office, item)?.cents;
-      prices.set(item, present !== undefined && random.chance(1, 2) ? present : this.#newPrice());
+      prices.set(item, present !== undefined && random.chance(2, 3) ? present : this.#newPrice());
     }
     const home = random.pick([
       undefined,
@@ -134,6 +137,10 @@ export class PriceLists {
     return problems;
   }
 
+  #note(effect: Omit<Effect, 'atMs'>): void {
+    this.model.note({ ...effect, atMs: this.#world.scheduler.wallMs() });
+  }
+
   #newPrice(): number {
     return 100 + ++this.#serial;
   }
@@ -150,9 +157,10 @@ export class PriceLists {
     const error = await errorOf(host.client.update(operation, { item, ...price }));
     host.vanish();
     if (error?.definite !== true)
-      this.model.note({
+      this.#note({
         item,
         ...(price ?? { sold: 1 }),
+        lagMs: this.slowClocks.has(site) ? CLOCK_WRONG_MS : 0,
         isAtOffice: !site.isBranch,
         fate: error ? 'unknown' : 'done',
       });
@@ -164,7 +172,6 @@ export class PriceLists {
   async #importAfterDryRun(list: List, replaces: boolean): Promise<boolean> {
     const refusal = await this.#import(list, { replaces, isDryRun: true });
     const error = await this.#import(list, { replaces });
-    await this.#world.pause(GAP_MS);
     if (error?.message.includes('was restored')) this.#reach('an import that waits for the refill');
     else if (error?.message.includes('because of a home'))
       this.#reach('an import that a home refuses');
@@ -176,7 +183,8 @@ export class PriceLists {
     if (error !== null && !isHalfDone) return false;
     for (const [item, cents] of list.prices)
       if (replaces || !STAPLES.includes(item))
-        this.model.note({ item, cents, isAtOffice: true, fate: error ? 'unknown' : 'done' });
+        this.#note({ item, cents, isAtOffice: true, fate: error ? 'unknown' : 'done' });
+    await this.#world.pause(GAP_MS);
     return error === null;
   }
 

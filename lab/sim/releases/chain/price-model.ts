@@ -4,6 +4,9 @@ export interface Effect {
   readonly item: string;
   readonly cents?: number;
   readonly sold?: number;
+  readonly atMs: number;
+  /** How far its write time may be behind. */
+  readonly lagMs?: number;
   /** Only the office has it, so a refill may lose it. */
   readonly isAtOffice: boolean;
   /** `unknown` has had no answer, and so may take effect at any later time. */
@@ -35,11 +38,12 @@ export class PriceModel {
   /** Undefined stands for a missing row. */
   pricesOf(item: string): (number | undefined)[] {
     const writes = this.#effects.filter((each) => each.item === item && each.cents !== undefined);
-    const last = writes.findLastIndex(({ fate }) => fate === 'done');
+    const done = writes.filter(({ fate }) => fate === 'done');
+    const decidedMs = Math.max(...done.map(({ atMs, lagMs = 0 }) => atMs - lagMs));
     const prices = writes
-      .filter(({ fate }, at) => at >= last || fate === 'unknown')
+      .filter(({ fate, atMs }) => atMs >= decidedMs || fate === 'unknown')
       .map(({ cents }) => cents);
-    return last < 0 ? [...prices, undefined] : prices;
+    return done.length === 0 ? [...prices, undefined] : prices;
   }
 
   countsOf(item: string): { least: number; most: number } {

@@ -2,13 +2,14 @@
 
 import { HearsayError } from '../../../../src/base/errors.js';
 import type { Random } from '../../../../src/base/random.js';
+import { CLOCK_WRONG_MS } from '../../../../src/replica/gossip/retention/clocks.js';
 import type { ReplicaHost } from '../../hosts/replica-host.js';
 import type { World } from '../../world.js';
 import { clientAt, HASTY_MS } from '../site-client.js';
 import { FIRST_STOCK, type Receipt, receiptsIn, stockIn, WEB } from './chain-service.js';
 
-/** A call may wait for its whole timeout before it gets its write time. */
-const TIME_MARGIN_MS = 2 * HASTY_MS;
+/** Only a till that is further ahead corrects a slow clock (rule K10). A call also waits for less before it gets its write time. */
+const TIME_MARGIN_MS = CLOCK_WRONG_MS;
 
 interface Sale extends Receipt {
   readonly shop: string;
