@@ -10,7 +10,7 @@ export const MERGED_MARK = 'hearsay_merged';
  * Begins the name of a constraint that records a list of `removeBy` in stored data. A replica must not ignore the list's
  * tombstones, so the list belongs to the schema and needs a new version of the service.
  */
-export const PREFIX_MARK = 'hearsay_remove_by_';
+const PREFIX_MARK = 'hearsay_remove_by_';
 
 export const listOf = (names: readonly string[]): string =>
   names.map((name) => `"${name}"`).join(', ');

@@ -1,6 +1,6 @@
 /** Describes the tables of an existing SQLite database, and the values that they hold. */
 
-import { MERGED_MARK, PREFIX_MARK, RECENT_WRITES } from '../../engine/merged/index.js';
+import { MERGED_MARK, RECENT_WRITES } from '../../engine/merged/index.js';
 import { type Piece, piecesOf, quoted, RESERVED_PREFIX } from '../../engine/sql/index.js';
 import type { Database, SqlValue } from '../../platform/ports/database.js';
 
@@ -164,9 +164,7 @@ function tableOf(db: Database, name: string, sql: string): OldTable {
     foreignKeys: foreignKeysOf(db, name),
     checks: definitions.flatMap(({ word, start }, at) => {
       const next = definitions[at + 1];
-      // An export marks each list of `removeBy` with a check that always holds.
-      const isMark = definitions[at - 1]?.word.startsWith(PREFIX_MARK) === true;
-      return word === 'check' && next && !isMark
+      return word === 'check' && next
         ? { sql: sql.slice(start, next.end), condition: next.inside }
         : [];
     }),

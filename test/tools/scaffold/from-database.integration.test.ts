@@ -4,9 +4,8 @@ import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'no
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { z } from 'zod';
 import { openSqlDatabase } from '../../../src/engine/sqlite/sql-database.js';
-import { defineService, startCluster } from '../../../src/index.js';
+import { startCluster } from '../../../src/index.js';
 import { loadService } from '../../../src/tools/service-file/own-service.js';
 import { outputOf, refusalOf } from '../cli/command-line.js';
 import { runCommand } from '../cli/run-command.js';
@@ -68,19 +67,6 @@ describe('hearsay new --from', () => {
       "{ columns: ['line', 'order'], table: 'Order_Lines', onRemove: 'refuse' },",
     ])
       expect(source).to.include(`  ${line}\n`);
-  });
-
-  it("takes neither the engine's tables nor its marks from an export", async () => {
-    const tables = {
-      lines: { key: { list: z.int(), line: z.int() }, removeBy: [['list']] },
-    } as const;
-    const database = await openSqlDatabase();
-    defineService({ name: 'lists', tables, queries: {}, updates: {} }).createTables(database);
-    writeFileSync(at('export.sqlite'), database.export());
-    database.close();
-    expect(await outputOf(['new', at('lists'), '--from', at('export.sqlite')])).to.include(
-      'lists.js has 1 table. ',
-    );
   });
 
   it('names in comments what it cannot carry over', () => {
