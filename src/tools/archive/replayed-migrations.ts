@@ -82,11 +82,11 @@ function hasUnknownWrites(body: UpdateBody): boolean {
 
 /** A log omits a column's default. */
 function givesValue(
-  { method, table, values }: ReturnType<typeof decodeWrites>[number],
+  { shape: { method, table, columns }, values }: ReturnType<typeof decodeWrites>[number],
   { identities }: PendingDrop,
 ): boolean {
   if (table !== identities.table || method === 'remove' || method === 'removeAll') return false;
   return (
-    identities.columns?.some((name) => Object.hasOwn(values, name) && values[name] !== null) ?? true
+    identities.columns?.some((name) => (values[columns.indexOf(name)] ?? null) !== null) ?? true
   );
 }
