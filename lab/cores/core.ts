@@ -112,7 +112,7 @@ export class Core {
     const { result, fault } = service.execute(body);
     this.#note(fault);
     surroundings.executed(result);
-    this.step({ kind: 'executed', result, nowMs });
+    this.step({ kind: 'executed', results: [result], nowMs });
   }
 
   /** Performs the effects, and returns the forced update to execute next, or null. */

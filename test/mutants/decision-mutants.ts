@@ -1,5 +1,8 @@
 /** Bugs in what makes forced updates and imports cheap (rules N6, N20, N21, B15). */
 
+import type * as write from '../../src/engine/merged/write.js';
+import type * as shape from '../../src/engine/recorded/shape.js';
+import type * as execute from '../../src/replica/order/execute.js';
 import type * as oldWrites from '../../src/engine/merged/old-writes.js';
 import type * as format from '../../src/engine/recorded/format.js';
 import type * as redoList from '../../src/engine/sqlite/redo-list.js';
@@ -73,6 +76,54 @@ export const DECISION_MUTANTS: readonly Mutant[] = [
     wrappers: [
       wrap<typeof redoList>('src/engine/sqlite/redo-list.ts', {
         HeldWrites: (real) => override(real, { areAllRepeated: true }),
+      }),
+    ],
+    seed: 2,
+  },
+  {
+    id: 'decisions-execute-out-of-order',
+    rule: 'B15',
+    about: 'the decisions that share one step of the core execute in reverse order',
+    wrappers: [
+      wrap<typeof execute>('src/replica/order/execute.ts', {
+        executeForced: (real) => (turn) => {
+          const woken = real(turn);
+          for (const effect of turn.effects)
+            if (effect.kind === 'execute')
+              Object.assign(effect, { following: effect.following.toReversed() });
+          return woken;
+        },
+      }),
+    ],
+    seed: 2,
+  },
+  {
+    id: 'edit-reports-no-missing-row',
+    rule: 'N9',
+    about: 'an edit of a forced table counts as done although it has changed no row',
+    wrappers: [
+      wrap<typeof write>(
+        'src/engine/merged/write.ts',
+        {
+          writePlainly:
+            (real) =>
+            (...call) => (real(...call), true),
+        },
+        'src/engine/recorded/trial-state.ts',
+      ),
+    ],
+    seed: 2,
+  },
+  {
+    id: 'shapes-of-one-table-are-confused',
+    rule: 'N4',
+    about: 'all writes to one table use what a replica has derived from the first of their shapes',
+    wrappers: [
+      wrap<typeof shape>('src/engine/recorded/shape.ts', {
+        oncePerShape: (real) => (derive) => {
+          const [first, derived] = [new Map<string, shape.Shape>(), real(derive)];
+          return (each) => derived(first.getOrInsert(each.table, each));
+        },
       }),
     ],
     seed: 2,

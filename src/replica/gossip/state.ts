@@ -197,7 +197,7 @@ export interface OrderSeen {
     slice(from: number, to: number): readonly ForcedEntry[];
   };
   /** The updates in the log that are not executed yet, committed or not. */
-  readonly unexecuted: ReadonlyMap<string, { readonly body: UpdateBody }>;
+  readonly unexecuted: { values(): Iterable<{ readonly body: UpdateBody }> };
   readonly results: {
     readonly horizonMs: number;
     find(id: Pick<UpdateId, 'session' | 'n'>): { readonly digest: string | null } | undefined;

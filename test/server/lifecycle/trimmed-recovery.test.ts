@@ -191,7 +191,7 @@ class Replica {
     }
     if (toExecute === null) return;
     this.#execute(toExecute);
-    this.#step({ kind: 'executed', result: { kind: 'value', value: null } });
+    this.#step({ kind: 'executed', results: [{ kind: 'value', value: null }] });
   }
 
   #execute(id: string): void {

@@ -196,6 +196,30 @@ describe('service code that overruns', () => {
     });
   }
 
+  for (const slow of ['a', 'c', 'e']) {
+    it(`executes decisions that are ready together once each, if ${slow} is slow at one replica`, async () => {
+      await start();
+      const database =
+        world.replicas.find(({ driver }) => driver?.report(false).role === 'backup')?.database ??
+        expect.fail();
+      const run = database.run.bind(database);
+      let attempts = 0;
+      database.run = (sql, params) => {
+        const changes = run(sql, params);
+        if (params?.[0] === slow) spend(() => (attempts++, SLOW));
+        return changes;
+      };
+      const jobs = ['a', 'b', 'c', 'd', 'e'];
+      const clients = await Promise.all(jobs.map(() => world.client([], { user: 'ann' })));
+      await world.until(
+        Promise.all(clients.map((each, at) => each.update('forced', { job: jobs[at] }))),
+      );
+      await world.run(60_000);
+      await expectEverywhere(jobs.map((job) => `${job} 1`));
+      expect(attempts).to.be.above(1);
+    });
+  }
+
   describe('in a logged call', () => {
     for (const slow of [['rm-1'], ['rm-2'], ['rm-1', 'rm-2'], ['rm-2', 'rm-3']]) {
       it(`executes it everywhere if only ${slow.join(' and ')} are slow`, async () => {
