@@ -2,7 +2,6 @@
 
 export {
   BUILT_INS,
-  HEED_REFUSALS,
   guardedOperationsOf,
   isBuiltInUpdate,
   isMembersUpdate,

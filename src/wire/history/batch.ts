@@ -4,6 +4,7 @@ import { isReservedOrigin, type Origin } from '../../base/ids.js';
 import { isAlias, numberOf, type UpdateBody, updatesIn } from '../../log/record.js';
 import type { VectorTimestamp } from '../../timestamp/vector-timestamp.js';
 import { fields, flag } from '../fields.js';
+import { HEED_REFUSALS } from '../heeded-refusals.js';
 import { cursor } from '../messages/history.js';
 import { withoutMark } from '../random-mark.js';
 import type { Change } from './change.js';
@@ -116,7 +117,10 @@ function updatesOf({ record, executions }: HistoryEntry, end: Cursor): FeedUpdat
 
 export function changesIn({ records }: ChangeBatch): Change[] {
   const changes: Change[] = [];
-  for (const { updates } of records) for (const update of updates) changes.push(changeOf(update));
+  for (const { updates } of records)
+    // No user has caused that update, and it changes no row.
+    for (const update of updates)
+      if (update.body.operation !== HEED_REFUSALS) changes.push(changeOf(update));
   return changes;
 }
 

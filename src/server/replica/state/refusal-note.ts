@@ -2,9 +2,10 @@
 
 import type { Random } from '../../../base/random.js';
 import { HEEDED_REFUSALS_VERSION } from '../../../compat/release.js';
-import { HEED_REFUSALS, isRecordedBy } from '../../../engine/execution/index.js';
+import { isRecordedBy } from '../../../engine/execution/index.js';
 import { keyOf, type UpdateBody } from '../../../log/record.js';
 import { trustedTime } from '../../../replica/questions.js';
+import { HEED_REFUSALS } from '../../../wire/heeded-refusals.js';
 import type { ReplicaContext } from '../components.js';
 import type { DriverPart } from '../parts.js';
 import { memberBodyOf, submitAsMember } from './member-updates.js';
