@@ -70,6 +70,17 @@ export class DeclaredHomes {
     this.#noted.delete(db);
   }
 
+  /** Names an update or table whose home this build declares, and that is not in force yet. */
+  addedTo(db: Database): string | null {
+    const { updates, tables } = this.inForce(db);
+    const update = this.declared.updates.find((name) => !updates.includes(name));
+    if (update !== undefined) return `the update ${update}`;
+    const table = this.#tables.find(
+      (each) => hasHome(each) && !tables.includes(each.description.identity),
+    );
+    return table === undefined ? null : `the table ${table.name}`;
+  }
+
   /** Names an update or table that has a home in `homes`, and that this build has without one. */
   lostOf({ updates, tables }: Homes): string | null {
     const update = updates.find(

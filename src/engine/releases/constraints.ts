@@ -16,12 +16,21 @@ const KEYS = `
     FROM pragma_index_list(?1) AS list WHERE "unique"
   UNION ALL SELECT 'FOREIGN KEY ( ' || lower("from") || ' )' FROM pragma_foreign_key_list(?1)`;
 
+/** A key that is the row id has no index, and is not listed as required. */
+const ROW_ID = `SELECT lower(name) AS name FROM pragma_table_info(?1)
+  WHERE pk AND NOT EXISTS (SELECT 1 FROM pragma_index_list(?1) WHERE origin = 'pk')`;
+
 export const constraintsIn = (db: Database): ConstrainedTable[] =>
   [...catalogOf(db)]
     .filter(([, table]) => !isMerged(table) && !/^(?:hearsay|sqlite)_/.test(table.name))
     .map(([root, table]) => {
       const keys = db.all<{ text: string }>(KEYS, [table.name]).map(({ text }) => text);
-      return { ...table, root, constraints: [...keys, ...checksIn(table.sql)] };
+      const rowId = db.get<{ name: string }>(ROW_ID, [table.name])?.name;
+      if (rowId !== undefined) keys.push(`UNIQUE ( ${rowId} )`);
+      const columns = table.columns.map((column) =>
+        column.name === rowId ? { ...column, isNotNull: 1 } : column,
+      );
+      return { ...table, columns, root, constraints: [...keys, ...checksIn(table.sql)] };
     });
 
 /** No pragma lists the checks. */

@@ -4,7 +4,9 @@ import { expect } from 'chai';
 import { z } from 'zod';
 import { Build } from '../../../lab/sim/releases/edits.js';
 import { tillService } from '../../../lab/sim/releases/till-service.js';
+import { addedConstraints, constraintsIn } from '../../../src/engine/releases/index.js';
 import { defineService, type Service } from '../../../src/engine/service/define.js';
+import { openSqlDatabase } from '../../../src/engine/sqlite/sql-database.js';
 import { startWorld, type World } from '../world.js';
 import { build } from './two-members.js';
 
@@ -268,6 +270,35 @@ describe('a start', () => {
     });
   });
 
+  describe('of a later version', () => {
+    const stock = (version: number, ofTable: object, ofUpdate: object): Service =>
+      defineService({
+        ...{ name: 'stock', version, migrations: version === 2 ? { 2: '' } : {}, queries: {} },
+        tables: { stock: { key: { shop: z.string() }, ...ofTable } },
+        updates: {
+          count: {
+            ordering: 'forced',
+            args: z.object({ shop: z.string() }),
+            apply: () => null,
+            ...ofUpdate,
+          },
+        },
+      });
+    const home = { home: 'shop' };
+
+    for (const [next, verdict] of [
+      [stock(2, {}, {}), 'can be undone'],
+      [stock(2, {}, home), 'because it gives the update count a home'],
+      [stock(2, { ordering: 'forced', ...home }, {}), 'because it gives the table stock a home'],
+    ] as const) {
+      it(`logs "${verdict}"`, async () => {
+        await begin(stock(1, {}, {}));
+        await restart(next);
+        expect(world.said.join()).to.include(verdict);
+      });
+    }
+  });
+
   describe('with a migration', () => {
     const COLUMNS = 'id TEXT PRIMARY KEY, mail TEXT, age INTEGER CHECK (age >= 0)';
     const table = (columns = COLUMNS, name = 'people'): string =>
@@ -299,6 +330,16 @@ describe('a start', () => {
         ),
       ],
     };
+
+    it('is silent about a key that was the row id', async () => {
+      const columns = 'id INTEGER PRIMARY KEY, mail TEXT';
+      const [old, next] = [await openSqlDatabase(), await openSqlDatabase()];
+      old.exec(`CREATE TABLE people (${columns})`);
+      next.exec(table(`${columns} UNIQUE`));
+      expect(addedConstraints(constraintsIn(old), constraintsIn(next))).to.deep.equal([
+        'UNIQUE (mail) on people',
+      ]);
+    });
 
     for (const [title, [next, constraint]] of Object.entries(MIGRATIONS)) {
       it(`${constraint === undefined ? 'is silent about' : 'warns of'} ${title}`, async () => {

@@ -30,14 +30,18 @@ export function migrateTables(init: Init): void {
 }
 
 /** Says whether the release can be undone, or what a rollback has kept (rule N15). */
-function describeRelease({ database, service: { version } }: Init, written: number): string {
+function describeRelease({ database, service }: Init, written: number): string {
+  const { version } = service;
   if (written > version) {
     const names = spareReportOf(database)?.names.join(', ');
     const kept = names ? `; the values of ${names} are kept until a build declares them again` : '';
     return `rolled back from version ${written} to version ${version} of the service${kept}`;
   }
   const floor = floorIn(database, version);
-  return floor.version < version
-    ? `version ${version} of the service can be undone: start version ${Math.max(written, floor.version)} again`
-    : `version ${version} of the service cannot be undone, because ${floor.reason}`;
+  const release = `version ${version} of the service`;
+  if (floor.version >= version) return `${release} cannot be undone, because ${floor.reason}`;
+  const homed = service.recording.homes.addedTo(database);
+  return homed === null
+    ? `${release} can be undone: start version ${Math.max(written, floor.version)} again`
+    : `${release} cannot be undone once every member runs it, because it gives ${homed} a home`;
 }
