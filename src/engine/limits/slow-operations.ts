@@ -1,7 +1,15 @@
 /** Logs and counts the operations that block a replica for long, by name. */
 
+import { IMPORT } from '../../base/import-update.js';
 import { LIMITS } from '../../base/limits.js';
+import { ROWS } from '../../base/rows/rows-query.js';
 import type { ProblemLog } from '../../platform/runtime/problem-log.js';
+
+/** No index and no limit of the service changes these operations. */
+const BUILT_IN_WORK = new Map([
+  [ROWS.name, { what: "reading a device's scope", remedy: 'divide the scope into smaller ones' }],
+  [IMPORT.name, { what: 'a batch of an import', remedy: 'import at a quiet time' }],
+]);
 
 export class SlowOperations {
   /** Runs that ended by themselves after `slowMs` or more. */
@@ -23,8 +31,12 @@ export class SlowOperations {
   /** Returns whether the run was slow. */
   onRun(operation: string, tookMs: number): boolean {
     if (tookMs < LIMITS.slowMs) return false;
-    const blocked = `${operation} of the service blocked this replica for ${Math.round(tookMs)} ms`;
-    const line = `${blocked}; add an index, or handle fewer rows; give a report a queryMs above ${LIMITS.queryMs}, so that even its first run delays no other request`;
+    const blocked = `blocked this replica for ${Math.round(tookMs)} ms`;
+    const builtIn = BUILT_IN_WORK.get(operation);
+    const line =
+      builtIn === undefined
+        ? `${operation} of the service ${blocked}; add an index, or handle fewer rows; give a report a queryMs above ${LIMITS.queryMs}, so that even its first run delays no other request`
+        : `${builtIn.what} ${blocked}; if that recurs, ${builtIn.remedy}`;
     count(this.slow, operation);
     this.#problems.tell({ level: 'warn', place: `slow ${operation}`, words: '', line });
     return true;
