@@ -55,6 +55,15 @@ const service = defineService({
   updates: {
     rename: { about, args: z.object({ title: z.string() }), ordering, apply: (db) => issuesIn(db) },
     outside: defineUpdate({ about, args, ordering, apply: (db) => issuesIn(db) }),
+    silent: defineUpdate({ about, args, ordering, apply: (db) => void issuesIn(db) }),
+    returnless: defineUpdate({
+      about,
+      args: z.object({ title: z.string() }),
+      ordering,
+      apply(db, { title }): void {
+        db.run('DELETE FROM issues WHERE id = ?', [title]);
+      },
+    }),
     ignored: { about, args, ordering: 'causal', apply: () => new Date() },
   },
 });
