@@ -14,8 +14,11 @@ export type FileReference = {
 /** The values of a scope's `by` columns, such as `{ team: 'north' }`. */
 export type ScopeKey = Readonly<Record<string, string | number>>;
 
-/** `id` names the stored bytes. It includes the scope, so a reference alone opens nothing in another scope. */
+/** `id` names the stored bytes. It includes their scope or row, so a reference alone opens nothing elsewhere. */
 export type FileGrant = FileReference & { readonly id: string };
+
+/** `others` has the grants of further rows in the scope, which may have the bytes that the first row lacks. */
+export type FoundFile = FileGrant & { readonly others?: readonly FileGrant[] };
 
 /** Marks the schema of a file's hash in JSON Schema. */
 export const FILE_MARK = 'x-hearsay-file';
@@ -39,7 +42,7 @@ export const inertType = (type: string): string =>
 export const FILE_URL_MS = 3_600_000;
 
 /**
- * Takes `scope`, `key`, `hash` and optionally `bytes`, and returns a FileGrant, or null if no row of the scope names the
+ * Takes `scope`, `key`, `hash` and optionally `bytes`, and returns a FoundFile, or null if no row of the scope names the
  * file. A replica below `latestVersion` declines if only a later build could know (rule P1). With `movesOf`, an update's id, it returns lists of a target's and its sources' ids (rule P3). With `unnamedOf`, a list of
  * hashes, it returns those that the caller's scopes do not name (rule P8).
  */

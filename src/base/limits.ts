@@ -173,6 +173,8 @@ export const LIMITS = {
   /** Rows of one scope, and their values as JSON. Beyond: the cluster answers its queries. */
   scopeRows: 100_000,
   scopeBytes: 64 * 1024 * 1024,
+  /** Sides of all ORs in one scope's statements. A subquery counts the sides that it reads again. Beyond: the start is refused. */
+  scopeConditions: 256,
   /** Scopes that one local query reads, and their rows together. Beyond: as for a scope that is too large. */
   neededScopes: 64,
   neededRows: 200_000,

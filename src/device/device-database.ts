@@ -27,6 +27,7 @@ export class DeviceDatabase extends SqlRunner {
   readonly #connection: BareConnection;
   #reader: SideReader | null = null;
   #damage: string | null = null;
+  #hasWholeKeys: boolean | null = null;
 
   constructor(sqlite: SqlJs, image: Uint8Array | null) {
     super();
@@ -37,6 +38,16 @@ export class DeviceDatabase extends SqlRunner {
   /** Runs the statements that analyse a query's statement. */
   get reader(): SideReader {
     return (this.#reader ??= new SideReader(this.#connection));
+  }
+
+  /** Whether some row has come with a key that does not omit its scope's prefix. An image keeps this mark. */
+  get hasWholeKeys(): boolean {
+    return (this.#hasWholeKeys ??= this.arrays('PRAGMA user_version', [])[0]?.[0] === 1);
+  }
+
+  noteWholeKeys(): void {
+    if (!this.hasWholeKeys) this.exec('PRAGMA user_version = 1');
+    this.#hasWholeKeys = true;
   }
 
   /** Throws if a statement has met damage, even if a query has caught that error. */

@@ -1,6 +1,7 @@
 /** The files of one tab's store. They use a second connection, so that no update waits behind a piece. */
 
 import { HearsayError } from '../base/errors.js';
+import { LIMITS } from '../base/limits.js';
 import {
   FILE,
   type FileReference,
@@ -27,7 +28,14 @@ import type {
   WithFiles,
 } from './api.js';
 import type { FilesContext } from './context.js';
-import { type Erasure, HeldFiles, isErasable, nameOf, type OpenFileStorage } from './held-files.js';
+import {
+  type Erasure,
+  HeldFiles,
+  isErasable,
+  nameOf,
+  type OpenFileStorage,
+  scopeOf,
+} from './held-files.js';
 import { scopedFile } from './pieces.js';
 import { QueuedFiles, type Queues } from './queued-files.js';
 import { Review } from './review.js';
@@ -86,7 +94,8 @@ export class StoreFiles {
     const context: FilesContext = {
       ...{ scheduler, onChange, user: options.user, held: this.#held },
       queued: new QueuedFiles(host.queues, host.fileWritesOf),
-      unnamedOf: (unnamedOf) => this.#askRows<string>({ unnamedOf }),
+      unnamedOf: (unnamedOf) =>
+        this.#askRows<string>({ unnamedOf, heldIn: this.#scopesWith(unnamedOf) }),
       scopesOf: (scopesOf) => this.#askRows<NamingScope>({ scopesOf }),
       onWaiting: () => this.advance(WAITING_MS),
       connect: () => this.#connect(),
@@ -308,6 +317,14 @@ export class StoreFiles {
     const isSure =
       (isAtBranch || reply.guarantee === 'fresh') && clusterId === journal.state.clusterId;
     return isSure ? (reply.value as Item[]) : null;
+  }
+
+  #scopesWith(hashes: readonly string[]): Arguments[] {
+    const copies = hashes.flatMap((hash) => this.#held.copiesOf(hash));
+    const scopes = new Map(
+      copies.map(({ scope, key }) => [scopeOf({ scope, key }), { scope, key }]),
+    );
+    return [...scopes.values()].slice(0, LIMITS.neededScopes);
   }
 
   #connect(): boolean {

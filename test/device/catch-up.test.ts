@@ -180,7 +180,7 @@ describe('the declaration of a scope', () => {
 
   for (const [scope, more, message] of [
     [{ tables: ['members'] }, {}, 'lists "members", which is no merged table'],
-    [{ tables: ['tags'] }, {}, 'the key of tags must begin with these columns'],
+    [{ tables: ['tags'] }, {}, 'is by team, but tags has no such column'],
     [{ tables: ['tasks', 'counts'] }, {}, 'must have the same types'],
     [{ tables: [] }, {}, 'with at least one table'],
     [{ queries: ['lists'] }, {}, 'lists "lists", which is no query'],

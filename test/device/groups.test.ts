@@ -186,7 +186,7 @@ describe('a query of several scopes', function () {
       expect(answersIn(shown)).to.deep.equal(['0', '1']);
     }));
 
-  it('may read exactly the prefixes that it holds', () =>
+  it('may read the tables of its scopes, with any conditions', () =>
     play(async (rows) => {
       const { store, watch } = await rows.open();
       const scopes = [
@@ -210,7 +210,7 @@ describe('a query of several scopes', function () {
         ['SELECT 1 FROM people CROSS JOIN issues ON ws = name'],
         ['SELECT 1 FROM people CROSS JOIN issues ON ws = user'],
       ])
-        expect(errorOf(sql, ...params), sql).to.match(/may read rows of \w+ outside the scope/);
+        expect(errorOf(sql, ...params), sql).to.equal('none');
       expect(errorOf('SELECT 1 FROM bans')).to.include('reads bans, which none of its scopes');
       for (const [sql = '', ...params] of [
         ['SELECT id FROM issues WHERE ws IN (?, ?) AND owner = ?', 'a', 'b', 'ann'],

@@ -91,23 +91,25 @@ describe('local queries', function () {
       await rows.agrees(shown, 'detail', { id: 'i0' });
     }));
 
-  it('report each statement that could read beyond the scope, even if the query hides the error', () =>
+  it('see only their scope, and report each statement that reads another table', () =>
     RowScene.play(async (rows) => {
       await rows.update('fill', { from: 0, count: 2 });
+      await rows.update('fill', { ws: 'other', from: 0, count: 5 });
       const { store, watch } = await rows.open();
       await rows.answered(watch('counts'));
       const errorOf = (sql: string, ...params: string[]): string =>
         store.query('raw', { ws: 'w', sql, params }).get().error?.message ?? 'none';
-      const outside = /the local query raw may read rows of \w+ outside the scope workspace: add/;
       const joined =
         'SELECT text FROM issues JOIN comments ON issue = issues.id WHERE issues.ws = ?';
-      expect(errorOf('SELECT count(*) FROM issues')).to.match(outside);
-      expect(errorOf("SELECT id FROM issues WHERE status = 'open'")).to.match(outside);
-      expect(errorOf('SELECT id FROM issues WHERE ws = ?', 'other')).to.match(outside);
-      expect(errorOf('SELECT id FROM issues WHERE ws >= ?', 'w')).to.match(outside);
-      expect(errorOf("SELECT id FROM issues WHERE ws IN (?, 'x')", 'w')).to.match(outside);
-      expect(errorOf("SELECT id FROM issues WHERE ws = ? OR id = 'i1'", 'w')).to.match(outside);
-      expect(errorOf(joined, 'w')).to.match(outside);
+      for (const [where, n] of [
+        ['1', 2],
+        ["ws = 'other'", 0],
+        ["ws = 'x' OR id IN ('i1', 'i4')", 1],
+      ] as const) {
+        const args = { sql: `SELECT count(*) AS n FROM issues WHERE ${where}` };
+        expect(store.query('raw', { ws: 'w', ...args }).get().value).to.deep.equal([{ n }]);
+        expect(await rows.query('raw', args)).to.deep.equal([{ n }]);
+      }
       expect(errorOf('SELECT * FROM salaries WHERE ws = ?', 'w')).to.include(
         'reads salaries, which the scope workspace does not list',
       );
@@ -157,7 +159,10 @@ describe('local queries', function () {
         ...(input.queries['raw'] as Query),
         run: (db, { sql, params }) => db.all(sql as string, (params as string[]).splice(0)).length,
       };
-      const service = { scopes: { definition: { ...input, queries: { ...input.queries, raw } } } };
+      const service = {
+        ...TRACKER,
+        scopes: { definition: { ...input, queries: { ...input.queries, raw } } },
+      };
       const { store, watch } = await rows.open({ service: service as never });
       const shown = watch('raw', { sql: 'SELECT id FROM issues WHERE ws = ?', params: ['w'] });
       await rows.answered(shown);

@@ -6,7 +6,12 @@ import { LIMITS } from '../../src/base/limits.js';
 import type { Scope } from '../../src/engine/merged/scope.js';
 import { answerRequest } from '../../src/engine/scopes/rows-request.js';
 
-const scope = { name: 'team', prefixOf: (prefix: unknown) => prefix } as Scope;
+const scope = {
+  name: 'team',
+  tables: [],
+  isByPrefix: true,
+  prefixOf: (prefix: unknown) => prefix,
+} as unknown as Scope;
 
 function answer(scopes: number, count: number, refused = -1) {
   const request = {

@@ -41,7 +41,7 @@ describe('a file column', () => {
     ]).to.deep.equal([true, false, false, false]);
   });
 
-  it('needs one scope and a column of its own', () => {
+  it('needs a scope and a column of its own', () => {
     const defining = (column: z.ZodType) => () =>
       defineService({
         name: 's',
@@ -50,7 +50,7 @@ describe('a file column', () => {
         queries: {},
         updates: {},
       });
-    expect(defining(image.nullable().default(null))).to.throw('exactly one scope');
+    expect(defining(image.nullable().default(null))).to.throw('so select it in a scope');
     expect(defining(z.array(image))).to.throw('its own column');
   });
 

@@ -22,6 +22,9 @@ import type * as layout from '../../src/engine/merged/sent-layout.js';
 import type * as movedNames from '../../src/engine/merged/name-history.js';
 import type * as scope from '../../src/engine/merged/scope.js';
 import type * as footprint from '../../src/engine/sqlite/ranges/footprint.js';
+import type * as routes from '../../src/engine/merged/selection/routes.js';
+import type * as steps from '../../src/engine/merged/selection/steps.js';
+import type * as purge from '../../src/device/storage/purge.js';
 import type * as pages from '../../src/engine/scopes/page-cache.js';
 import type * as request from '../../src/engine/scopes/rows-request.js';
 import type * as index from '../../src/engine/scopes/scope-index.js';
@@ -39,7 +42,60 @@ const SIMULATED = { file: 'test/sim/rows.test.ts', title: "answers as the servic
 
 const SHOPS = { file: 'test/sim/shops.test.ts', title: 'write only to the rows' };
 
+const SHARING = { file: 'test/sim/sharing.test.ts', title: 'reach exactly the devices' };
+
 export const DEVICE_MUTANTS: readonly Mutant[] = [
+  {
+    id: 'children-stay-without-parent',
+    rule: 'A46',
+    about: 'the rows that depend on a departing row stay in the scope',
+    wrappers: [
+      wrap<typeof index>('src/engine/scopes/scope-index.ts', {
+        ScopeIndex: (Real) => override(Real, { noteDepartures: () => true }),
+      }),
+    ],
+    test: SHARING,
+  },
+  {
+    id: 'write-skips-former-scope',
+    rule: 'A46',
+    about: 'a write reaches only the scopes that hold its row afterwards',
+    wrappers: [
+      wrap<typeof routes>('src/engine/merged/selection/routes.ts', {
+        RouteFinder: (Real) =>
+          class extends Real {
+            override routesOf(...[all, rows]: Parameters<routes.RouteFinder['routesOf']>) {
+              return super.routesOf(all, rows.slice(-1));
+            }
+          },
+      }),
+    ],
+    test: SHARING,
+  },
+  {
+    id: 'scope-ignores-arguments',
+    rule: 'A40',
+    about: 'a replica sends the rows of all users, as if no column had to equal an argument',
+    wrappers: [
+      wrap<typeof steps>(
+        'src/engine/merged/selection/steps.ts',
+        { equalTermsOf: (termsOf) => (step) => termsOf(step).map((term) => `(${term} OR 1)`) },
+        'src/engine/scopes/row-statements.ts',
+      ),
+    ],
+    test: SHARING,
+  },
+  {
+    id: 'departed-rows-stay-stored',
+    rule: 'A42',
+    about: 'the rows that have left a scope stay in the storage',
+    wrappers: [
+      wrap<typeof purge>('src/device/storage/purge.ts', {
+        Purge: (Real) => override(Real, { isNeeded: () => false }),
+      }),
+    ],
+    test: SHARING,
+  },
   {
     id: 'scope-without-rule',
     rule: 'A40',
@@ -211,7 +267,7 @@ export const DEVICE_MUTANTS: readonly Mutant[] = [
   {
     id: 'local-query-unchecked',
     rule: 'A43',
-    about: 'a local query answers from the rows at hand, although it reads beyond its scope',
+    about: 'a local query answers from an empty table that none of its scopes lists',
     wrappers: [
       wrap<typeof footprint>(
         'src/engine/sqlite/ranges/footprint.ts',
@@ -220,13 +276,13 @@ export const DEVICE_MUTANTS: readonly Mutant[] = [
             (footprintOf) =>
             (...given) => {
               const real = footprintOf(...given);
-              return { ...real, reads: real.reads.map((read) => ({ ...read, sameRowsAs: [] })) };
+              return { ...real, reads: [] };
             },
         },
         'src/engine/for-devices.ts',
       ),
     ],
-    test: inFile('local-queries', 'report each statement'),
+    test: inFile('groups', 'fails a local query that reads outside'),
   },
   {
     id: 'ids-include-defaults',
@@ -351,8 +407,8 @@ export const DEVICE_MUTANTS: readonly Mutant[] = [
   },
   {
     id: 'join-assumes-held-prefix',
-    rule: 'A45',
-    about: 'a join may reach any prefix that the joined row names',
+    rule: 'N12',
+    about: 'the join of a predicted update may reach any prefix that the joined row names',
     wrappers: [
       wrap<typeof held>('src/device/held-access.ts', {
         isHeld: (isHeld) => (group, access, params) =>
@@ -360,7 +416,7 @@ export const DEVICE_MUTANTS: readonly Mutant[] = [
           isHeld(group, access, params),
       }),
     ],
-    test: inFile('groups', 'may read exactly the prefixes'),
+    test: inFile('selected-rows', 'predict a forced update only'),
   },
   {
     id: 'groups-lend-nothing',

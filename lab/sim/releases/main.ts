@@ -8,6 +8,7 @@ import { seed, wholeNumber } from '../../../src/platform/flags/values.js';
 import { playChain } from './chain/play-chain.js';
 import { playConversions } from './conversions/play-conversions.js';
 import { playReleases } from './play-releases.js';
+import { playSharing } from './sharing/play-sharing.js';
 
 const FLAGS = {
   first: flag('--seed N', 'the first seed', seed).default(1),
@@ -18,6 +19,7 @@ const FLAGS = {
     'convert a column twice instead, with a device and a restore',
   ),
   chain: toggle('--chain', 'let shops sell through a conversion and a refill instead'),
+  sharing: toggle('--sharing', 'let devices hold shared documents, while their scope changes'),
   trace: toggle('--trace', "print each event as JSON, and the servers' logs"),
 };
 
@@ -34,12 +36,14 @@ async function run({
   forced,
   conversions,
   chain,
+  sharing,
   trace,
 }: Values<typeof FLAGS>): Promise<void> {
   const counts = new Map<string, number>();
   let failed = 0;
   for (let seed = first; seed < first + seeds; seed++) {
-    const play = chain ? playChain : conversions ? playConversions : playReleases;
+    const other = conversions ? playConversions : playReleases;
+    const play = sharing ? playSharing : chain ? playChain : other;
     const report = await play({ seed, forced, trace });
     const { plan, violations, refusals } = report;
     for (const outcome of report.outcomes) counts.set(outcome, (counts.get(outcome) ?? 0) + 1);

@@ -14,6 +14,12 @@ export interface Step {
   readonly removedKeys: readonly string[];
 }
 
+/** A step that a copy has computed. */
+export interface NewStep extends Step {
+  /** Some keys do not omit their scope's prefix. */
+  readonly hasWholeKeys: boolean;
+}
+
 export interface Image {
   readonly digest: string;
   /** An SQLite file. */
@@ -39,6 +45,8 @@ export const keyInGroup = (at: number, key: string): string => `${at}${key}`;
 
 export const idLine = (at: number, key: string, id: string = REMOVED): string =>
   `\n${id}${keyInGroup(at, key)}`;
+
+export const namesRemovedKeys = (lines: string): boolean => lines.includes(`\n${REMOVED}`);
 
 /** Calls `set` for each line of an image's ids. The id is undefined for a removal. */
 export function readIds(

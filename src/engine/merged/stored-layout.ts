@@ -76,6 +76,7 @@ export function indexesOf(table: TableDescription, by: readonly string[] = []): 
     ...table.references
       .filter(({ columns }) => hasDatetime(columns))
       .map(({ columns }) => listOf(withBy(columns))),
+    ...(table.scopeIndexes ?? []).map((names) => listOf(withBy(names))),
   ];
   return lists.map(
     (list, n) => `CREATE INDEX hearsay_${table.name}_${n} ON "${table.name}" (${list})`,

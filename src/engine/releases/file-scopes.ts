@@ -13,6 +13,9 @@ const STORED_SCOPES = 'hearsay_file_scopes';
 /** A table's identity, which survives a rename, the name of its scope, and the length of that scope's `by`. */
 export type ScopeOfTable = readonly [identity: string, scope: string, length: number];
 
+/** Stands for the scope if each row owns its files. */
+const ROWS = '!';
+
 const storedIn = (db: StateDatabase): readonly ScopeOfTable[] =>
   (readNote(db, STORED_SCOPES) ?? []) as readonly ScopeOfTable[];
 
@@ -20,8 +23,13 @@ export class FileScopes {
   readonly #byTable = new Map<string, ScopeOfTable>();
 
   constructor(columns: readonly FileColumn[], history: NameHistory) {
-    for (const { table, scope } of columns)
-      this.#byTable.set(table, [history.identityOf(table), scope.name, scope.by.length]);
+    for (const { table, owner, isOwnedByRow } of columns) {
+      const identity = history.identityOf(table);
+      this.#byTable.set(
+        table,
+        isOwnedByRow ? [identity, ROWS, 0] : [identity, owner.name, owner.by.length],
+      );
+    }
   }
 
   get all(): readonly ScopeOfTable[] {
@@ -33,8 +41,14 @@ export class FileScopes {
     for (const [table, [identity, scope, length]] of this.#byTable) {
       const [, oldScope, oldLength] = earlier.find(([each]) => each === identity) ?? [];
       if (oldScope === undefined || (oldScope === scope && oldLength === length)) continue;
+      const remedy =
+        scope === ROWS
+          ? 'keep that scope, list the table there by its name, and leave the file columns out of other scopes'
+          : "keep that scope's name and its `by`";
       throw new FatalError(
-        `the files of ${table} are stored under the scope ${oldScope}: keep that scope's name and its \`by\``,
+        oldScope === ROWS
+          ? `the files of ${table} are stored under their rows: keep a second scope with those files, or a condition beside the key's prefix`
+          : `the files of ${table} are stored under the scope ${oldScope}: ${remedy}`,
       );
     }
   }

@@ -37,6 +37,7 @@ export function comparingInstants(
   sql: string,
   params: readonly SqlValue[],
   tables: readonly DatetimeTable[],
+  hides?: (table: string, column: string) => boolean,
 ): ComparingInstants {
   const pieces = tables.length === 0 ? [] : piecesOf(sql);
   const words = wordsIn(pieces);
@@ -49,7 +50,8 @@ export function comparingInstants(
     rewrite,
     parameterOf: (piece) => parameters.get(piece) as number,
     resolve: () => undefined,
-    tables: (name) => storedColumnsOf(db, name, tables),
+    tables: (name) =>
+      storedColumnsOf(db, name, tables).filter((column) => hides?.(name, column.name) !== true),
   });
   return { sql: rewrite.sql, bounds: rewrite.bounds };
 }

@@ -39,7 +39,7 @@ function faultsOf(pieces: readonly Piece[]): string[] {
 const wordsIn = (pieces: readonly Piece[]): string[] =>
   pieces.flatMap(({ word, inside }) => [word, ...wordsIn(inside)]);
 
-const isUnsettled = ({ name, args }: FunctionCall): boolean =>
+export const isUnsettled = ({ name, args }: FunctionCall): boolean =>
   UNSETTLED_FUNCTIONS.has(name) ||
   (DATE_FUNCTIONS.has(name) &&
     (args.length === 0 || ["'now'", "'localtime'", "'utc'"].some((word) => hasWord(args, word))));

@@ -55,6 +55,24 @@ export function prependCommonTables(sql: string, tables: readonly string[]): str
   return `${sql.slice(0, end)} ${tables.join(', ')}, ${sql.slice(end)}`;
 }
 
+/** Replaces a part of a text. */
+export interface Edit {
+  readonly start: number;
+  readonly end: number;
+  readonly text: string;
+}
+
+/** The edits must not overlap. */
+export function edited(sql: string, edits: readonly Edit[]): string {
+  let result = '';
+  let position = 0;
+  for (const { start, end, text } of edits.toSorted((one, other) => one.start - other.start)) {
+    result += sql.slice(position, start) + text;
+    position = end;
+  }
+  return result + sql.slice(position);
+}
+
 /** A name before parentheses: a function call, or a keyword such as IN. */
 export interface FunctionCall {
   readonly name: string;

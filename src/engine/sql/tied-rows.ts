@@ -48,6 +48,11 @@ export class LocalQueries {
     this.#tables = relationsOf(tables);
   }
 
+  /** Returns the same queries, for tables with other columns. */
+  on(tables: KeyedTables): LocalQueries {
+    return new LocalQueries(this.#names, tables);
+  }
+
   has(operation: string): boolean {
     return this.#names.has(operation);
   }

@@ -65,7 +65,13 @@ export class NamedFiles {
   userOf(hash: string): string | null {
     const { database } = this.#context;
     const [place] = placesNaming(database, this.#columns, hash);
-    if (place) return `a row of the scope ${place.scope.name} ${JSON.stringify(place.prefix)}`;
+    if (place !== undefined) {
+      const { column, owner, prefix } = place;
+      const row = column.isOwnedByRow
+        ? `the row of ${column.table}`
+        : `a row of the scope ${owner.name}`;
+      return `${row} ${JSON.stringify(prefix)}`;
+    }
     return isHashSpare(database, hash) ? "a value of another build's column" : null;
   }
 

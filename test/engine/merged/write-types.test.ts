@@ -143,3 +143,34 @@ describe('the types of writes', () => {
     expect(conditional({ tasks: { key: { id } } }).name).to.equal('a');
   });
 });
+
+describe("the types of a scope's arguments", () => {
+  it('follow from a column or from the argument of a query', () => {
+    const week = z.object({ nurse: z.string(), first: z.int() });
+    const { scopes } = defineService({
+      name: 'visits',
+      tables: {
+        visits: { key: { id: z.int() }, columns: { nurse: z.string().nullable(), day: z.int() } },
+      },
+      scopes: {
+        week: {
+          by: ['nurse', 'first'],
+          tables: ['SELECT * FROM visits WHERE nurse = :nurse AND day >= :first'],
+          queries: ['round'],
+          allow: (_db, { nurse, first }) => nurse.startsWith('a') && first.toFixed() === '1',
+        },
+      },
+      queries: {
+        round: { args: week, run: () => null },
+        wrong: {
+          args: z.object({}),
+          // @ts-expect-error -- first is a number
+          needs: () => [{ week: { nurse: 'ann', first: '1' } }],
+          run: () => null,
+        },
+      },
+      updates: {},
+    });
+    expect(scopes?.byName.get('week')?.selection.isText).to.deep.equal([true, false]);
+  });
+});

@@ -35,7 +35,10 @@ class Pair {
       follow: (grouping, on) => void this.#groupings[on ? 'add' : 'delete'](grouping),
       recordReads: (_, work) => work(),
       recordsReads: false,
+      withoutRecording: (work) => work(),
       addReads() {},
+      isFollowed: () => false,
+      addChanged() {},
       takeChanged: () => this.#changed.splice(0),
     },
   });
