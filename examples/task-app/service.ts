@@ -42,9 +42,7 @@ const OF_TASK = { columns: ['list', 'task'], table: 'tasks', onRemove: 'cascade'
 const { tables, kysely, all, get } = withKysely({
   tables: {
     lists: { ordering: 'forced', key: { list }, columns: { name } },
-    // A scope selects rows by the start of their keys, so each membership has a row for the list and a row for the user.
     members: { ordering: 'forced', key: { list, user: z.string() } },
-    memberships: { ordering: 'forced', key: { user: z.string(), list }, columns: { name } },
     tasks: {
       key: { list, id },
       columns: {
@@ -109,7 +107,7 @@ export const service = defineService({
   name: 'task-app',
   version: 1,
   tables,
-  // A device gets all rows and columns of each scope that it may hold. Keep private rows in other tables.
+  // A device gets all that its scopes select. A table's name selects the rows whose columns equal `by`.
   scopes: {
     ofList: {
       by: ['list'],
@@ -119,7 +117,7 @@ export const service = defineService({
     },
     ofUser: {
       by: ['user'],
-      tables: ['memberships'],
+      tables: ['members', 'SELECT * FROM lists WHERE list IN (SELECT list FROM members)'],
       queries: [],
       allow: (_db, key, { user }) => key.user === user,
     },
@@ -135,16 +133,7 @@ export const service = defineService({
       about: "The caller's lists",
       args: z.object({}),
       needs: (_args, { user }) => [{ ofUser: { user } }],
-      run: (db, _args, { user }) =>
-        all(
-          db,
-          kysely
-            .selectFrom('memberships')
-            .select(['list', 'name'])
-            .where('user', '=', user)
-            .orderBy('name')
-            .orderBy('list'),
-        ),
+      run: (db) => all(db, kysely.selectFrom('lists').selectAll().orderBy('name').orderBy('list')),
     },
     list: {
       about: "The tasks of a list, with the caller's stars and rights",
@@ -211,8 +200,7 @@ export const service = defineService({
       apply(db, { list, name }, { user }) {
         if (list === COMMON_LIST || nameOf(db, list)) return refuse(REASONS.listExists);
         db.put('lists', { list, name });
-        db.put('members', { list, user });
-        return db.put('memberships', { user, list, name });
+        return db.put('members', { list, user });
       },
     },
     invite: {
@@ -223,10 +211,8 @@ export const service = defineService({
       // Otherwise whoever later takes that name could read the list.
       check: (db, guest) => (personOf(db, guest.user) ? undefined : refuse(REASONS.unknownUser)),
       apply(db, guest) {
-        const name = nameOf(db, guest.list);
-        if (!name) return refuse(REASONS.noMembers);
-        db.put('members', guest);
-        return db.put('memberships', { ...guest, name });
+        if (!nameOf(db, guest.list)) return refuse(REASONS.noMembers);
+        return db.put('members', guest);
       },
     },
     dismiss: {
@@ -238,8 +224,7 @@ export const service = defineService({
         if (leaver.list === COMMON_LIST) return refuse(REASONS.noMembers);
         if (membersOf(db, leaver.list).every((each) => each.user === leaver.user))
           return refuse(REASONS.lastMember);
-        db.remove('members', leaver);
-        return db.remove('memberships', leaver);
+        return db.remove('members', leaver);
       },
     },
     add: {
