@@ -13,6 +13,7 @@ RUN --mount=from=package,source=/hearsay.tgz,target=/hearsay.tgz \
     npm install --global --ignore-scripts /hearsay.tgz pg@8.23.1 && npm cache clean --force \
     && install --directory --owner=node --group=node /data
 # A service of your own: COPY --chown=node shopping-list /service, and --service /service/index.js
+# If it has jobs, add --jobs /service/jobs.js
 USER 1000:1000
 WORKDIR /data
 VOLUME /data

@@ -59,6 +59,18 @@ groups:
           summary: 'Failed updates wait for an operator: {{ $value }}'
           description: List them with `hearsay failed`. Fix the service and retry them, or discard them.
 
+      - alert: HearsayJobsWait
+        expr: >-
+          max by (job) (hearsay_failed_jobs) > 0
+          or max by (job) (hearsay_jobs_overdue_seconds) > 600
+          or max by (job) (hearsay_jobs_paused) > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: Jobs have failed, are overdue, or are paused after a restore
+          description: '`hearsay status` names the cause, and `hearsay jobs` lists the errors.'
+
       - alert: HearsayOrphans
         expr: max by (job) (hearsay_orphan_rows) > 0
         for: 10m

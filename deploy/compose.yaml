@@ -28,6 +28,7 @@ x-replica: &replica
   image: hearsay
   # With --replace, a container that lost its volume copies the state from a peer.
   # --join names every container, because the DNS omits those that are stopped.
+  # For a service with jobs, add --jobs FILE here, and their secrets to `environment`.
   entrypoint: >-
     hearsay serve --service kv --data /data --quota 400MiB --replace --stay-retired
     --listen 0.0.0.0:7200 --client-listen 0.0.0.0:7100 --join replica-1:7200,replica-2:7200,replica-3:7200

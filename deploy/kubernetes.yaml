@@ -74,6 +74,7 @@ spec:
                 --client-listen "$any:7100" --client-advertise "$POD_NAME.$replicas:7100" "$@"
             - sh
           # Every pod stores every file. For more files, enlarge the volume too, or add --files=s3://BUCKET.
+          # For a service with jobs, add --jobs=FILE here, and their secrets to `env`.
           args: [--service=kv, --data=/data, --quota=400MiB, --file-quota=5GiB, --replace, --stay-retired]
           env:
             - name: POD_NAME

@@ -13,7 +13,7 @@ const FORMATS = `${DATA} wire compat`;
 /** The files by which other folders use the engine. `src/engine/DESIGN.md` says what lies behind each. */
 const ENGINE_DOORS = [
   ...['engine', 'state-copy', 'service/define', 'contract/contract', 'sqlite/pages/state-places'],
-  ...'calls contract environment execution guard limits merged recorded releases scopes service spare sql sqlite typed'
+  ...'calls contract environment execution guard jobs limits merged recorded releases scopes service spare sql sqlite typed'
     .split(' ')
     .map((folder) => `${folder}/index`),
 ]
@@ -67,10 +67,11 @@ const MAY_IMPORT = {
   // Kysely is optional, so only `hearsay/kysely` may load it.
   'engine/typed': 'base platform/ports engine/contract engine/sql engine/merged zod kysely',
   'engine/guard': engine('environment contract sql merged'),
+  'engine/jobs': `${engine('environment contract merged')} croner`,
   'engine/spare': engine('merged'),
-  'engine/recorded': engine('contract sql merged guard spare'),
+  'engine/recorded': `${engine('contract sql merged guard spare')} fflate`,
   'engine/releases': engine('environment contract sql merged guard spare recorded'),
-  'engine/service': `${engine('environment contract sql merged guard spare recorded releases')} imports/cells/records`,
+  'engine/service': `${engine('environment contract sql merged guard jobs spare recorded releases')} imports/cells/records`,
   'engine/calls': engine('contract limits sql service'),
   'engine/scopes': engine('environment merged service'),
   'engine/execution': engine(

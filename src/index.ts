@@ -4,6 +4,7 @@
  * @module
  */
 
+import type { Service } from './engine/service/define.js';
 import type { Cluster, ClusterOptions } from './tools/cluster/api.js';
 
 export { createToken } from './platform/access/create-token.js';
@@ -50,10 +51,17 @@ export type {
   ApplyContext,
   WriteTime,
 } from './engine/contract/contract.js';
+export type {
+  JobDefinition,
+  ScheduleOptions,
+  Scheduling,
+} from './engine/contract/job-definition.js';
+export type { JobContext } from './engine/service/job-code.js';
 export { defineService } from './engine/service/define.js';
 export type {
   CallsOf,
   Decision,
+  JobsOf,
   Service,
   ServiceScopes,
   TypedService,
@@ -82,7 +90,9 @@ export type { TraceEvent } from './wire/messages.js';
  * Starts a cluster in this process, and resolves once all replicas and front ends are ready. Rejects
  * with HearsayError INVALID for wrong numbers or data. If the start fails, nothing is left running.
  */
-export async function startCluster(options: ClusterOptions): Promise<Cluster> {
+export async function startCluster<Known extends Service>(
+  options: ClusterOptions<Known>,
+): Promise<Cluster> {
   // Loaded on demand: most programs need only the client, and the servers double the load time.
   const { startInProcess } = await import('./tools/cluster/in-process.js');
   return startInProcess(options);

@@ -4,6 +4,7 @@
  */
 
 import { isName } from '../../src/base/ids.js';
+import { JOB_EARLY } from '../../src/base/jobs.js';
 import { type Random, SeededRandom } from '../../src/base/random.js';
 import type { Source } from '../../src/platform/ports/source.js';
 import {
@@ -16,6 +17,8 @@ import {
 import type { Service } from '../../src/engine/service/define.js';
 import type { Promises } from '../../src/tools/kit/convergence/promises.js';
 import { openSqlDatabase } from '../../src/engine/sqlite/sql-database.js';
+import { JobRequests } from '../../src/server/frontend/jobs/requests.js';
+import { scheduledUpdatesOf } from '../../src/tools/kit/scheduled-updates.js';
 import { Nemesis } from '../faults/nemesis.js';
 import { MILD_BRANCH_FAULTS } from '../sim/faults/branches.js';
 import { clockFaults } from '../sim/faults/clocks.js';
@@ -175,7 +178,11 @@ class Run {
       note: (words) => this.#happenings.push({ words, fromMs: this.#nowMs(), toMs: null }),
     });
     const nemesis = new Nemesis(scene, { faults, faultsAtOnce: 1, calmMs: CALM_MS });
-    await Promise.all([nemesis.strikeUntil(isOver), ...people.map((person) => person.play())]);
+    await Promise.all([
+      nemesis.strikeUntil(isOver),
+      this.#hurryUpdates(world, isOver),
+      ...people.map((person) => person.play()),
+    ]);
     await scene.mendAll(null);
     const whole = { isWhole: true };
     const { problem } = await converge(world, world.replicas, whole);
@@ -199,6 +206,21 @@ class Run {
       if (reason !== null) throw failedBeginning(update.operation, reason);
       await converge(world, world.replicas, { isWhole: true });
       this.#beganMs = world.scheduler.monotonicMs();
+    }
+  }
+
+  /** The front ends run the scheduled updates that are due. This runs the others early. */
+  async #hurryUpdates(world: World, isOver: () => boolean): Promise<void> {
+    const names = scheduledUpdatesOf(this.#service);
+    if (names.length === 0) return;
+    const random = this.#random.child('scheduled');
+    while (!isOver()) {
+      await world.pause(random.below(THINK_MS));
+      const frontend = random.pick(world.frontends).driver?.here;
+      if (frontend === undefined) continue;
+      const requests = new JobRequests({ frontend, scheduler: world.scheduler, random });
+      // The witness reports a mistake of the update, and a fault may fail any request.
+      void requests.update(JOB_EARLY, { name: random.pick(names) }).catch(() => {});
     }
   }
 

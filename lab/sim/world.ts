@@ -84,6 +84,8 @@ export interface WorldInit {
   readonly network?: MemoryNetworkInit;
   /** What the service's lookups may reach. @default nobody who answers */
   readonly outside?: Outside;
+  /** @default only scheduled updates run */
+  readonly jobsOf?: Surroundings['jobsOf'];
   /** Members and front ends have a cluster key, and each branch has a credential. @default false */
   readonly hasKey?: boolean;
   /** The `--zone` of each server. `network.distanceMs` sets the distances. @default no zones */
@@ -181,6 +183,7 @@ export class World {
       random: this.random,
       service: init.service,
       outside: init.outside ?? NOTHING_OUTSIDE,
+      jobsOf: init.jobsOf,
       members: isListed ? replicas.map((name) => ({ name, address: addressOf(name) })) : [],
       discoveryOf: (host, scheduler) =>
         this.dns.discovery(scheduler, this.random.child(`dns-${host}`), this.#sink(host)),

@@ -8,7 +8,7 @@ export const LIMITS = {
 
   /** Encoded arguments of one operation. Beyond: TOO_LARGE. */
   argumentBytes: 128 * 1024,
-  /** The encoded arguments and recorded writes of one update. During a release or a cut, a `put` may count twice. Beyond: TOO_LARGE. */
+  /** The encoded arguments and recorded writes of one update. The primary compresses long writes. During a release or a cut, a `put` may count twice. Beyond: TOO_LARGE. */
   recordedBytes: 440 * 1024,
   /** A recorded `apply`, whatever its `applyMs`, because it blocks a front end or the primary. Beyond: the update is refused. */
   recordingMs: 2000,
@@ -68,6 +68,21 @@ export const LIMITS = {
    * fails.
    */
   patternWildcards: 1000,
+
+  // Jobs
+
+  /** The arguments of a job, as JSON. Beyond: the scheduling update fails. */
+  jobArgumentBytes: 64 * 1024,
+  /** The key of a job. Beyond: the scheduling update fails. */
+  jobKeyLength: 500,
+  /** The jobs that one update schedules. Beyond: the update fails. */
+  jobsPerUpdate: 1000,
+  /** The highest `concurrency`. Beyond: the service does not load. */
+  jobConcurrency: 1000,
+  /** The silence of a front end that runs a job. Beyond: the job runs again. */
+  jobLeaseMs: 15_000,
+  /** The wait of a due job. Beyond: `hearsay status` reports it. */
+  jobOverdueMs: 60_000,
 
   // Internal: service code, whose defaults the page explains
 
@@ -229,6 +244,9 @@ export const LIMITS = {
   argumentIssues: 64,
   /** The rows in one update of `hearsay import`, unless they form a cycle. Beyond: another update. */
   importRows: 500,
+  /** The jobs that one claim leases. Beyond: another claim. */
+  claimedJobs: 128,
+  claimedJobBytes: 192 * 1024,
   /** The faults that an import names. Beyond: it counts them. */
   importFaults: 20,
   /** Wait of a started branch for the office's verdict on its disk (rule Q8). Beyond: it decides the updates of its home. */

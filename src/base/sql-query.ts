@@ -55,3 +55,6 @@ export type SqlAnswer = {
   /** Replaces the rows for the argument `onlyRewrite`: the checked statement, extended to hide deleted rows. */
   readonly rewritten?: string;
 };
+
+/** Writes a text as a literal of SQL. */
+export const sqlText = (text: string): string => `'${text.replaceAll("'", "''")}'`;

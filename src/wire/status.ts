@@ -1,5 +1,6 @@
 /** The types of a `status-report`: what a replica sends to a front end, and what the front end sends to a client. */
 
+import type { JobsReport } from '../base/jobs.js';
 import type { BranchReport, BranchStatus, PeerLag } from '../base/peer-lag.js';
 import type { MemberAddress, StatusValue } from './messages.js';
 import type { SecondBody } from '../base/text/second-bodies.js';
@@ -57,6 +58,8 @@ export interface MemberStatus extends ProcessVersions {
   readonly duplicates?: readonly DuplicatesReport[];
   /** The references that stored rows break. Absent in the same cases. */
   readonly orphans?: readonly OrphansReport[];
+  /** The jobs that need an operator. Absent at a branch, and if the service has no scheduled work. */
+  readonly jobs?: JobsReport;
   /** The digest of the service's own files. Null or absent if it is unknown. */
   readonly serviceBuild?: string | null;
   /** Null if the replica keeps no history. While `isCopying`, a peer may have older history that this replica lacks. */

@@ -1,6 +1,5 @@
 /** Follows the recipes for jobs and backfills, and then tries the mishaps that they promise to survive. */
 
-import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { copyFileSync } from 'node:fs';
 import { createServer } from 'node:http';
@@ -23,27 +22,17 @@ describe('docs/coding/jobs.md', () => {
   const PAGE = 'docs/coding/jobs.md';
   let project: ExampleProject;
   let client: Client | undefined;
-  const workers: ChildProcess[] = [];
   const requests: { key: unknown; to: string }[] = [];
   const keysFor = (to: string) => requests.filter((each) => each.to === to).map(({ key }) => key);
 
-  /** Kills the first worker while it waits for this answer, and always rejects one address. */
+  /** Rejects the first mail to one address. */
   const provider = createServer((request, response) => {
     void json(request).then((mail) => {
       const { to } = mail as { to: string };
       requests.push({ key: request.headers['idempotency-key'], to });
-      if (to === 'cut@example.com' && keysFor(to).length === 1) workers[0]?.kill('SIGKILL');
-      else response.writeHead(to === 'bad@example.com' ? 422 : 200).end();
+      response.writeHead(to === 'bad@example.com' && keysFor(to).length === 1 ? 503 : 200).end();
     });
   });
-
-  function startWorker(leaseMs: number): ChildProcess {
-    const env = { ...process.env, LEASE_MS: String(leaseMs) };
-    const options = { cwd: project.folder, env, stdio: 'ignore' } as const;
-    const worker = spawn(process.execPath, ['worker.js'], options);
-    workers.push(worker);
-    return worker;
-  }
 
   before(async function () {
     if (!hasPrograms) return this.skip();
@@ -52,7 +41,6 @@ describe('docs/coding/jobs.md', () => {
   });
 
   after(async () => {
-    for (const worker of workers) worker.kill('SIGKILL');
     provider.close().closeAllConnections();
     await client?.close();
     await project?.stopAll();
@@ -61,24 +49,19 @@ describe('docs/coding/jobs.md', () => {
 
   it('runs as the page shows', () => project.follow(PAGE));
 
-  it("repeats only a killed worker's job and a failing job, and sends no delayed job early", async () => {
+  it('repeats only a failing job, and sends no delayed job early', async () => {
     const ann = (client = await connect(`ws://127.0.0.1:${portFor(7100)}`, { user: 'ann' }));
-    await ann.update('join', { email: 'cut@example.com' });
-    await once(startWorker(4000), 'exit');
     const others = Array.from({ length: 40 }, (_, n) => `member-${n}@example.com`);
     await Promise.all(['bad@example.com', ...others].map((email) => ann.update('join', { email })));
-    for (let count = 0; count < 3; count++) startWorker(60_000);
-
-    const welcomes = `SELECT email, error FROM jobs WHERE subject = 'Welcome'`;
-    await until('all jobs but the failing one', async () => {
+    const sql = 'SELECT count(*) FROM members WHERE mails = 1';
+    await until('all welcomes', async () => {
       const url = `http://127.0.0.1:${portFor(7100)}/v1/sql`;
-      const answer = await fetch(url, { method: 'POST', body: JSON.stringify({ sql: welcomes }) });
-      const { value } = (await answer.json()) as { value: { rows: string[][] } };
-      return value.rows.join() === 'bad@example.com,Error: 422 ' || null;
+      const answer = await fetch(url, { method: 'POST', body: JSON.stringify({ sql }) });
+      const { value } = (await answer.json()) as { value: { rows: number[][] } };
+      return value.rows.join() === '42' || null;
     });
-    await until('a second attempt', () => keysFor('bad@example.com').length > 1 || null);
-    const [key] = keysFor('cut@example.com');
-    expect(keysFor('cut@example.com')).to.deep.equal([key, key]);
+    const [key] = keysFor('bad@example.com');
+    expect(keysFor('bad@example.com')).to.deep.equal([key, key]);
     for (const to of ['ann@example.com', ...others]) expect(keysFor(to), to).to.have.length(1);
   });
 });
@@ -135,8 +118,13 @@ describe('docs/coding/backfills.md', () => {
     const address = `127.0.0.1:${await reservePort()}`;
     const office = await siteOf('office', '--listen', address, '--init');
     const shop = await siteOf('shop', '--branch', '--join', address);
-    const pass = (changed: number): Promise<void> =>
-      project.type(`node backfill.js ${office.url} | grep -x 'changed ${changed} rows'`);
+    const pass = async (changed: number): Promise<void> => {
+      const at = `--frontend ${office.url}`;
+      await project.type(`hearsay update backfill --user admin ${at}`);
+      await project.type(`until hearsay jobs ${at} | grep -x 'no jobs'; do sleep 1; done`);
+      const latest = 'SELECT changed || char(120) FROM passes ORDER BY stamp DESC LIMIT 1';
+      await project.type(`hearsay sql '${latest}' ${at} | grep -w ${changed}x`);
+    };
     const prices = new Map(Array.from({ length: 450 }, (_, n) => [`north/i${1000 + n}`, n]));
     const edit = async (client: Client, changed: string, removed: string): Promise<void> => {
       await client.update('offer', { code: changed, euros: 9.99 });

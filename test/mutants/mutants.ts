@@ -18,6 +18,7 @@ import { FORCED_MUTANTS } from './forced-mutants.js';
 import { FORCED_REQUEST_MUTANTS } from './forced-request-mutants.js';
 import { HISTORY_MUTANTS } from './history-mutants.js';
 import { IDENTITY_MUTANTS } from './identity-mutants.js';
+import { JOB_MUTANTS } from './job-mutants.js';
 import { LAZINESS_MUTANTS } from './laziness-mutants.js';
 import { MEMBERSHIP_MUTANTS } from './membership-mutants.js';
 import { MODEL_MUTANTS } from './model-mutants.js';
@@ -52,6 +53,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...SAFEGUARD_MUTANTS,
   ...TABLE_MUTANTS,
   ...REFERENCE_MUTANTS,
+  ...JOB_MUTANTS,
   ...RECORDING_MUTANTS,
   ...CHECKPOINT_MUTANTS,
   ...BACKLOG_MUTANTS,

@@ -89,6 +89,19 @@ export const UNHEALTHY: Readonly<Record<WarningKind, readonly [ClusterStatus, ..
   missingFiles: [statusWith({ files: { ...FILES, missing: 2 } }), 'rm-1 lacks 2 of the files'],
   files: [statusWith({ files: { ...FILES, bytes: 9 } }), 'raise --file-quota'],
   failedUpdates: [statusWith({ failedUpdates: 2 }), 'failed updates: 2 at rm-1'],
+  jobs: [
+    statusWith({
+      jobs: {
+        isPaused: true,
+        failed: [{ name: 'mail', count: 2 }],
+        overdue: [{ name: 'purge', forMs: 180_000 }],
+      },
+    }),
+    'JOBS PAUSED',
+    'failed jobs: 2 of mail',
+    'purge for 3 min',
+    'raise `concurrency`',
+  ],
   disk: [
     statusWith({ disk: { level: 'full', freeBytes: 1, sizeBytes: 9, reserveBytes: 2 } }),
     'DISK FULL: rm-1',

@@ -94,6 +94,7 @@ export function newFrontend(
       keepConnected: surroundings.keepConnected(name, transport, scheduler),
       discovery: discoveryOf(name, scheduler),
       sink: surroundings.sinkOf(name),
+      jobCode: surroundings.jobsOf?.(host, scheduler),
       watchdog: new SimulatedWatchdog(host),
       visitorAt: ({ remote }) => visitorFrom(surroundings, remote.split(':')[0] ?? ''),
     },

@@ -13,6 +13,7 @@ import type { KeepConnected, Transport } from '../../../src/platform/ports/trans
 import type { Outside } from '../../../src/engine/contract/contract.js';
 import type { Visitor } from '../../../src/platform/ports/visitor.js';
 import type { Service } from '../../../src/engine/service/define.js';
+import type { JobCode } from '../../../src/engine/service/job-code.js';
 import type { MemoryNetwork } from '../../network/memory-transport.js';
 import type { MemberAddress } from '../../../src/wire/messages.js';
 import { HostScheduler } from './host-scheduler.js';
@@ -28,6 +29,8 @@ export interface Surroundings {
   readonly service: Service;
   /** What the service's lookups may reach. */
   readonly outside: Outside;
+  /** The functions of jobs, for one start of a front end. */
+  readonly jobsOf?: ((host: Host, scheduler: Scheduler) => JobCode) | undefined;
   /** The list of `--members`, or empty. */
   readonly members: readonly MemberAddress[];
   /** Where a process looks for replicas. */

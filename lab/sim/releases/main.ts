@@ -7,6 +7,7 @@ import { splitWords } from '../../../src/platform/flags/split.js';
 import { seed, wholeNumber } from '../../../src/platform/flags/values.js';
 import { playChain } from './chain/play-chain.js';
 import { playConversions } from './conversions/play-conversions.js';
+import { playJobs } from './jobs/play-jobs.js';
 import { playReleases } from './play-releases.js';
 import { playSharing } from './sharing/play-sharing.js';
 
@@ -20,6 +21,7 @@ const FLAGS = {
   ),
   chain: toggle('--chain', 'let shops sell through a conversion and a refill instead'),
   sharing: toggle('--sharing', 'let devices hold shared documents, while their scope changes'),
+  jobs: toggle('--jobs', 'run jobs through kills, releases and a restore instead'),
   trace: toggle('--trace', "print each event as JSON, and the servers' logs"),
 };
 
@@ -37,12 +39,13 @@ async function run({
   conversions,
   chain,
   sharing,
+  jobs,
   trace,
 }: Values<typeof FLAGS>): Promise<void> {
   const counts = new Map<string, number>();
   let failed = 0;
   for (let seed = first; seed < first + seeds; seed++) {
-    const other = conversions ? playConversions : playReleases;
+    const other = jobs ? playJobs : conversions ? playConversions : playReleases;
     const play = sharing ? playSharing : chain ? playChain : other;
     const report = await play({ seed, forced, trace });
     const { plan, violations, refusals } = report;

@@ -9,6 +9,7 @@ import {
   heldVersionNotes,
   ownBranchNotes,
 } from './branch-notes.js';
+import { jobFindings, jobRemedies } from './job-notes.js';
 import { lagNotes } from './lag-notes.js';
 import {
   absenceNotes,
@@ -70,6 +71,7 @@ const WARNINGS = {
     remedies: (status) => majorityNotes(status).slice(1),
   },
   failedUpdates: { severity: 'fault', find: failedUpdates },
+  jobs: { severity: 'fault', find: jobFindings, remedies: jobRemedies },
   secondBodies: { severity: 'notice', find: secondBodies, remedies: () => [SECOND_BODY_REMEDY] },
   duplicates: {
     severity: 'notice',

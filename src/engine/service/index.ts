@@ -6,3 +6,4 @@ export { checkedService } from './own-release.js';
 export type { Recording } from './recording.js';
 export { withReplayer } from './replaying.js';
 export { heedsRefusalsFromMs } from './dropped-in-calls.js';
+export type { JobCode, JobContext } from './job-code.js';

@@ -1,6 +1,7 @@
 /** Assigns each input to its table, and stages its rows. Reports the faults that a row has by itself, and repeated keys. */
 
 import { HearsayError } from '../../base/errors.js';
+import { JOBS_TABLE } from '../../base/jobs.js';
 import { alternatives, listed, show } from '../../base/text/phrases.js';
 import type { MergedTable, MergedTables } from '../../engine/merged/index.js';
 import { importedColumnsOf } from '../../engine/recorded/index.js';
@@ -42,6 +43,13 @@ export function assign(
   const inputNames = inputs.map(({ name }) => name);
   const assignments = inputs.flatMap((input, index) => {
     const table = (isTextFile && chosen) || names.tableFor(input, inputNames, tables);
+    // A trial import must not mail real customers.
+    if (table?.name === JOBS_TABLE && chosen === undefined) {
+      findings.notice(
+        `the jobs are left out: to run them here, import again with --table ${JOBS_TABLE}`,
+      );
+      return [];
+    }
     if (table === undefined && !RESERVED_PREFIX.test(input.name)) others.push(input.name);
     return table !== undefined && table === (chosen ?? table) ? { index, input, table } : [];
   });

@@ -1,4 +1,4 @@
-/** Takes requests from the HTTP API in the front end's own process. Each request is a caller of its own. */
+/** Takes requests from the HTTP API and the runner of jobs, in the front end's own process. Each request is a caller of its own. */
 
 import { HearsayError } from '../../base/errors.js';
 import type { RequestSignal } from '../../base/request-signal.js';
@@ -38,6 +38,10 @@ export class LocalClients {
 
   get clusterId(): string {
     return this.#init.clusterId();
+  }
+
+  get isClosed(): boolean {
+    return this.#isClosed;
   }
 
   /** Returns the error to report for a request, which may be that this front end is older than its replicas. */

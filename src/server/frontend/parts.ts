@@ -25,6 +25,7 @@ import type { LinkId, Links } from '../../platform/runtime/links.js';
 import type { ProblemLog } from '../../platform/runtime/problem-log.js';
 import type { Outside } from '../../engine/contract/contract.js';
 import type { Service } from '../../engine/service/define.js';
+import type { JobCode } from '../../engine/service/index.js';
 import type { MemberAddress } from '../../wire/messages.js';
 import type { ClientClocks } from '../shared/client-clocks.js';
 import type { Address, FrontendFlags } from '../flags.js';
@@ -69,6 +70,8 @@ export interface FrontendComponents {
   readonly accessWarnings?: AccessWarnings;
   /** Absent if the service has no file column. */
   readonly files?: (() => FilesPart) | undefined;
+  /** The functions of the jobs that this front end runs. @default it runs only scheduled updates */
+  readonly jobCode?: JobCode | undefined;
   /** Absent if metrics are off. */
   readonly meter?: OperationMeter;
   /** Limits the service's code. Absent if the front end runs none. */

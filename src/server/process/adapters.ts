@@ -20,6 +20,7 @@ import type { Discovery } from '../../platform/ports/discovery.js';
 import type { EventSink } from '../../platform/ports/event-sink.js';
 import type { KeepConnected, Transport } from '../../platform/ports/transport.js';
 import { withoutScheme } from '../../platform/runtime/address-book.js';
+import type { Scheduler } from '../../platform/ports/scheduler.js';
 import { RealScheduler, SystemRandom } from '../../platform/runtime/system.js';
 import { makeDirectory } from '../../platform/files/atomic-file.js';
 import { RotatingFile } from '../../platform/files/rotating-file.js';
@@ -46,7 +47,7 @@ const EAGER_MS = 5000;
 
 /** A process is ready when nothing is missing. After a grace period, it is also ready if it can serve at all. */
 export function readiness(
-  scheduler: RealScheduler,
+  scheduler: Scheduler,
   waitsFor: () => string | null,
   isOfUse: () => boolean,
 ): () => boolean {
@@ -63,12 +64,13 @@ export async function openAdapters(
   credentials?: AccessInit['credentials'],
 ) {
   const name = nameOf(options.name);
-  const scheduler = new RealScheduler(options.clockOffsetMs);
+  const real = new RealScheduler(options.clockOffsetMs);
+  const scheduler = options.scheduler ?? real;
   const random = new SystemRandom();
   const sinks = await openSinks(options);
   const sink = sharingBranchEvents(sinks.sink, options);
   const service = withLoggedLeftovers(options.service, sink);
-  const network = await openNetwork(options, scheduler, sink, role === 'replica', credentials);
+  const network = await openNetwork(options, real, sink, role === 'replica', credentials);
   const discovery = discoveryOf(options, { scheduler, random, say: sink.say.bind(sink) });
   const { transport } = network;
   const isMetered = role === 'replica' && options.branch === true;
@@ -164,7 +166,7 @@ function mayBeInternal(options: ReplicaOptions | FrontendOptions, address: strin
 /** Lets the launcher cut this process's connections, for demonstrations. */
 function disturbable(
   { followDisturbance }: ReplicaOptions | FrontendOptions,
-  scheduler: RealScheduler,
+  scheduler: Scheduler,
   inner: Transport,
 ): Transport {
   if (followDisturbance === undefined) return inner;

@@ -135,6 +135,7 @@ export async function runReplica(options: ReplicaOptions, init: RunInit): Promis
     isReady,
     settledPosition: () => running.driver?.settledPosition ?? null,
     inspection: () => running.driver?.inspection ?? null,
+    announceClock: () => running.driver?.announceClock(),
     progress: () => running.driver?.progress ?? null,
     close: () => ending(running.drain()),
     kill: () => ending(running.kill()),

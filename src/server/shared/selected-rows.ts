@@ -1,5 +1,7 @@
 /** Copies the rows that have one value in one column, such as a tenant's rows, into a new database. */
 
+import { JOBS_TABLE, jobsWhere } from '../../base/jobs.js';
+import { sqlText } from '../../base/sql-query.js';
 import { copyMoves, notedIn } from '../../engine/releases/index.js';
 import { quoted, RESERVED_PREFIX } from '../../engine/sql/index.js';
 import type { ExactValue, StateDatabase } from '../../platform/ports/database.js';
@@ -40,9 +42,9 @@ export function* copySelected(
     const columns = state
       .all<{ name: string }>('SELECT name FROM pragma_table_info(?)', [name])
       .map((column) => column.name);
-    const hasColumn = columns.some(
-      (column) => column.toLowerCase() === selection.column.toLowerCase(),
-    );
+    const hasColumn =
+      name === JOBS_TABLE ||
+      columns.some((column) => column.toLowerCase() === selection.column.toLowerCase());
     tables.push({
       name,
       columns,
@@ -61,8 +63,9 @@ function* copyRows(
   { column, value }: Selection,
 ): Generator<void, number> {
   const names = columns.map(quoted).join();
-  const condition = `${quoted(column)} = '${value.replaceAll("'", "''")}'`;
-  const select = `SELECT ${condition} AS hearsay_selected, ${names} FROM ${quoted(table)}`;
+  const condition =
+    table === JOBS_TABLE ? jobsWhere(column, value) : `${quoted(column)} = ${sqlText(value)}`;
+  const select = `SELECT (${condition}) AS hearsay_selected, ${names} FROM ${quoted(table)}`;
   const search = `${select} WHERE ${condition}`;
   // A scan inside SQLite could not pause between two selected rows.
   const hasIndex = state

@@ -1,6 +1,7 @@
 import { usageError } from '../../platform/flags/options.js';
 import { FRONTEND_FLAGS, locatesCluster, serviceSettings } from '../../server/flags.js';
 import { command } from '../cli/command.js';
+import { jobNamesOf, openJobs } from '../jobs/open-jobs.js';
 import { COMPILED_ENDING } from '../service-file/compiled.js';
 import { loadService } from '../service-file/own-service.js';
 import { launcherOptions, runProcess, withReloadSignal } from '../cli/run-process.js';
@@ -18,7 +19,14 @@ export const frontendCommand = command({
     const { runFrontend } = await import('../../server/process/frontend.js');
     const service = await loadService(flags.service);
     const printsFaults = flags.service.endsWith(COMPILED_ENDING);
-    const options = { ...flags, ...launcherOptions(surroundings), service, printsFaults };
-    return runProcess(() => runFrontend(options), withReloadSignal(options, surroundings));
+    using jobs = await openJobs(flags, jobNamesOf(service));
+    const options = {
+      ...flags,
+      ...launcherOptions(surroundings),
+      service,
+      printsFaults,
+      jobCode: jobs.code,
+    };
+    return await runProcess(() => runFrontend(options), withReloadSignal(options, surroundings));
   },
 });

@@ -6,6 +6,7 @@ import { address } from '../../platform/flags/values.js';
 import { FRONTEND_FLAGS, REPLICA_FLAGS, SERVE_FLAGS, serviceSettings } from '../../server/flags.js';
 import { command } from '../cli/command.js';
 import { runUnlessRetired } from '../cli/stay-retired.js';
+import { jobNamesOf, openJobs } from '../jobs/open-jobs.js';
 import { checkReplicaFlags, replicaOptions } from './replica.js';
 
 /** No peer dials a branch, so its port serves only metrics and health checks. */
@@ -77,9 +78,12 @@ export const serveCommand = command({
     const given = { ...flags, listen: flags.listen ?? BRANCH_LISTEN };
     const keptKeys = keptKeysIn(flags.data, flags.name);
     const options = { ...given, ...(await replicaOptions(given, surroundings)), keptKeys };
+    // A branch runs no jobs, and may lack their secrets.
+    using jobs = flags.branch ? null : await openJobs(flags, jobNamesOf(options.service));
     const { runBoth } = await import('../../server/process/serve.js');
-    return runUnlessRetired(
-      (onRemoved) => runBoth(options, { onHalt: surroundings.die, onRemoved }),
+    return await runUnlessRetired(
+      (onRemoved) =>
+        runBoth({ ...options, jobCode: jobs?.code }, { onHalt: surroundings.die, onRemoved }),
       options,
       surroundings,
     );

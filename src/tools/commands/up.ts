@@ -49,6 +49,7 @@ import { isServiceFile } from '../../server/service-flags.js';
 import { firstPortsOf, PortClaims } from '../cli/ports.js';
 import { ClusterNote } from '../cli/running-clusters.js';
 import type { Surroundings } from '../cli/surroundings.js';
+import { jobNamesOf, openJobs } from '../jobs/open-jobs.js';
 import { finishInterruptedRun } from '../reload/interrupted-run.js';
 import type { Reloader } from '../reload/reloader.js';
 import { followTypedLines } from '../reload/typed-lines.js';
@@ -90,7 +91,10 @@ const optionsFor = (service: Service) => ({
   frontends: size('FE', 'the number of front ends', FRONTENDS_MAX, 1),
   replicas: size('RM', 'the number of replicas', REPLICAS_MAX, 3),
   service: SERVICE.default(DEFAULT_SERVICE),
-  watch: toggle('--watch', 'reload the service whenever its files change; opens no client'),
+  watch: toggle(
+    '--watch',
+    'reload the service and its jobs whenever their files change; opens no client',
+  ),
   reset: toggle('--reset', 'start without the existing data, which move to DIR/before-reset'),
   importFrom: REPLICA_FLAGS.importFrom,
   data: flag(
@@ -133,6 +137,8 @@ const optionsFor = (service: Service) => ({
   allowOrigins: FRONTEND_FLAGS.allowOrigins,
   administrator: FRONTEND_FLAGS.administrator,
   userClaimsFile: FRONTEND_FLAGS.userClaimsFile,
+  jobsFile: FRONTEND_FLAGS.jobsFile,
+  hasJobsElsewhere: FRONTEND_FLAGS.hasJobsElsewhere,
   // The processes read $HEARSAY_TOKEN_KEY by themselves, and the client then needs $HEARSAY_TOKEN.
   tokenKey: flag('--token-key FILE', 'require client tokens signed with this key'),
   settings: serviceSettings(service),
@@ -225,7 +231,10 @@ function withOwnTokens({ tokenKey: keyFile }: UpOptions, surroundings: Surroundi
 
 async function runUp(given: UpOptions, surroundings: Surroundings): Promise<number> {
   const options = { ...defaultsFor(given), ...given };
-  const launch = new Launch(options, surroundings, await loadService(options.service));
+  const service = await loadService(options.service);
+  // A mistake must show before any replica has started.
+  (await openJobs(options, jobNamesOf(service)))[Symbol.dispose]();
+  const launch = new Launch(options, surroundings, service);
   await launch.claimFolders();
   let hasFailed = false;
   try {
@@ -394,6 +403,9 @@ class Launch {
     const settings = settingsOf(running, options.settings);
     const pageUser = options.user ?? options.userArgument ?? '1';
     const branches = isFinal ? options.branches : 0;
+    // A cluster that only executes its logs with earlier code must run no job.
+    const { jobsFile: _, ...withoutJobs } = options;
+    const flags = isFinal ? options : { ...withoutJobs, hasJobsElsewhere: true };
     const newRunner = (): ProcessSupervisor =>
       new ProcessSupervisor(
         {
@@ -410,7 +422,7 @@ class Launch {
         },
       );
     this.#cluster = new LocalCluster(
-      { ...options, service: code, data: this.#data, pageUser, settings, branches },
+      { ...flags, service: code, data: this.#data, pageUser, settings, branches },
       plan,
       { ...this.#surroundings, ports: this.#ports, firstPorts: this.#firstPorts, newRunner },
     );
@@ -424,6 +436,7 @@ class Launch {
       data,
       userClaimsFile,
       settings,
+      jobs: this.#options,
       file: resolve(service),
       importFrom: this.#importFrom,
       canReset: isInDataFolder(state),

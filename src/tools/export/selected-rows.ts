@@ -2,6 +2,7 @@
 
 import type { ByteSource } from '../../base/byte-source.js';
 import { HearsayError } from '../../base/errors.js';
+import { JOBS_TABLE } from '../../base/jobs.js';
 import { alternatives, show } from '../../base/text/phrases.js';
 import { openScratchDatabase } from '../../engine/sqlite/index.js';
 import { copySelected, type Selection } from '../../server/shared/selected-rows.js';
@@ -33,8 +34,9 @@ export async function selectRows(
       }
     });
     const selectable = tables.filter(({ count }) => count !== null);
-    if (selectable.length === 0) {
-      const choice = alternatives(column, [...new Set(tables.flatMap(({ columns }) => columns))]);
+    const own = tables.filter(({ name }) => name !== JOBS_TABLE);
+    if (own.every(({ count }) => count === null)) {
+      const choice = alternatives(column, [...new Set(own.flatMap(({ columns }) => columns))]);
       throw new HearsayError('INVALID', `no table has a column ${show(column)}; ${choice}`);
     }
     if (selectable.every(({ count }) => count === 0))

@@ -15,10 +15,12 @@ import type { LocalCluster } from '../cluster/local-cluster.js';
 import type { ClusterPlan } from '../cluster/plan.js';
 import { resetData } from '../cluster/reset.js';
 import type { ProcessSupervisor } from '../cluster/supervisor.js';
+import { type JobFlags, jobNamesOf } from '../jobs/open-jobs.js';
 import { loadCompiled } from '../service-file/own-service.js';
 import type { Compilation } from '../service-file/compile.js';
 import { type CompiledService, librariesOf } from '../service-file/compiled.js';
 import { examine } from '../service-file/examine.js';
+import { FollowedJobs } from './followed-jobs.js';
 import { REPLAYS_FIRST, RunningCode, unusableCode } from './running-code.js';
 import { followSources } from './sources.js';
 import { Standbys } from './standbys.js';
@@ -36,6 +38,7 @@ export interface ReloaderInit {
   readonly userClaimsFile: string | undefined;
   /** The settings that the command line gives. */
   readonly settings: Readonly<Record<string, string>>;
+  readonly jobs: JobFlags;
   /** False if the state is outside the data folder. */
   readonly canReset: boolean;
   readonly scheduler: Scheduler;
@@ -49,6 +52,7 @@ export class Reloader {
   readonly standbys = new Standbys();
   readonly #init: ReloaderInit;
   readonly #code: RunningCode;
+  readonly #jobs: FollowedJobs;
   /** Set once the first start has succeeded. */
   #cluster: LocalCluster<ProcessSupervisor> | null = null;
   #latest: Compilation | null = null;
@@ -74,6 +78,7 @@ export class Reloader {
   constructor(init: ReloaderInit) {
     this.#init = init;
     this.#code = new RunningCode(init.data);
+    this.#jobs = new FollowedJobs(init.jobs);
   }
 
   /** The value of the processes' `--service`. */
@@ -86,6 +91,9 @@ export class Reloader {
     const { file, userClaimsFile, scheduler, say } = this.#init;
     const others = userClaimsFile === undefined ? [] : [userClaimsFile];
     this.#userClaims = this.#readUserClaims();
+    await this.#jobs.follow(scheduler, () => {
+      if (this.#latest !== null) this.#onCompiled(this.#latest);
+    });
     const first = await new Promise<Compilation>((resolve, reject) => {
       followSources(file, others, scheduler, (compilation) => {
         resolve(compilation);
@@ -109,7 +117,15 @@ export class Reloader {
   async #begin(compiled: CompiledService): Promise<Service> {
     const service = await loadCompiled(compiled);
     const { name, version, settings } = service;
-    this.#running = { name, version, settings, compiled, ...(await examine(service, compiled)) };
+    const jobNames = jobNamesOf(service);
+    this.#running = {
+      name,
+      version,
+      settings,
+      compiled,
+      jobNames,
+      ...(await examine(service, compiled)),
+    };
     for (const warning of this.#running.warnings) this.#init.say(`warning: ${warning}`);
     await this.#code.write(compiled);
     return service;
@@ -190,7 +206,8 @@ export class Reloader {
     } catch (error) {
       return this.#reportLater(thrownText(error), signal);
     }
-    if (this.#isUp && isSame(compiled, earlier.compiled) && userClaims === this.#userClaims) {
+    const isRunning = isSame(compiled, earlier.compiled) && this.#jobs.areRunning;
+    if (this.#isUp && isRunning && userClaims === this.#userClaims) {
       if (this.#hasReportedProblem) say(`${earlier.name} already runs the saved code`);
       this.#hasReportedProblem = false;
       return;
@@ -259,6 +276,11 @@ export class Reloader {
     }
     // Throws if the command line gives a setting that this version lacks.
     settingsOf(verdict.version, settings);
+    const problem = await this.#jobs.problemWith(verdict.version.jobNames);
+    if (problem !== null) {
+      await this.#reportLater(problem, signal);
+      return null;
+    }
     for (const warning of verdict.version.warnings) say(`warning: ${warning}`);
     return verdict.version;
   }
@@ -282,6 +304,7 @@ export class Reloader {
     if (this.#isClosed) return;
     await this.#code.write(version.compiled);
     this.#plan ??= await planFor(await loadCompiled(version.compiled));
+    this.#jobs.onStart();
     await cluster.restart({ settings: settingsOf(version, settings) }, this.#plan);
     this.#running = version;
     this.#isUp = true;

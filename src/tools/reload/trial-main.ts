@@ -6,6 +6,7 @@ import { prepareInitialState } from '../../server/process/initial-state.js';
 import type { Service } from '../../engine/service/define.js';
 import { noteProgress, progressIn } from '../../engine/releases/index.js';
 import { openSqlDatabase } from '../../engine/sqlite/index.js';
+import { jobNamesOf } from '../jobs/open-jobs.js';
 import { loadCompiled, preload } from '../service-file/own-service.js';
 import type { Libraries } from '../service-file/compiled.js';
 import { examine } from '../service-file/examine.js';
@@ -40,7 +41,7 @@ async function judge({ compiled, earlier, importFrom }: TrialInput): Promise<Ver
     }
     const { name, version, settings, warnings: own } = service;
     const found = { name, version, settings, tables, warnings: [...own, ...warnings] };
-    return { kind: 'passed', version: { ...found, compiled } };
+    return { kind: 'passed', version: { ...found, compiled, jobNames: jobNamesOf(service) } };
   } catch (error) {
     return { kind: failure, problem: thrownText(error) };
   }

@@ -22,6 +22,7 @@ export interface TrialInput {
 /** A version of the service that has passed its trial. */
 export interface Version extends Examination, Pick<Service, 'name' | 'version' | 'settings'> {
   readonly compiled: CompiledService;
+  readonly jobNames: readonly string[];
 }
 
 export type Verdict =

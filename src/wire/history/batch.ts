@@ -8,6 +8,7 @@ import { HEED_REFUSALS } from '../heeded-refusals.js';
 import { cursor } from '../messages/history.js';
 import { withoutMark } from '../random-mark.js';
 import type { Change } from './change.js';
+import { shownToConsumers } from './job-changes.js';
 import { type Cursor, cursorEnding, readCursor } from './cursor.js';
 import {
   decodeAs,
@@ -118,9 +119,12 @@ function updatesOf({ record, executions }: HistoryEntry, end: Cursor): FeedUpdat
 export function changesIn({ records }: ChangeBatch): Change[] {
   const changes: Change[] = [];
   for (const { updates } of records)
-    // No user has caused that update, and it changes no row.
-    for (const update of updates)
-      if (update.body.operation !== HEED_REFUSALS) changes.push(changeOf(update));
+    for (const update of updates) {
+      // No user has caused that update, and it changes no row.
+      if (update.body.operation === HEED_REFUSALS) continue;
+      const change = shownToConsumers(changeOf(update));
+      if (change !== null) changes.push(change);
+    }
   return changes;
 }
 

@@ -122,6 +122,21 @@ const CASES: readonly Case[] = [
     fires: ['HearsayUpdatesFailed'],
   },
   {
+    when: 'jobs have failed',
+    but: { [of('hearsay_failed_jobs', 'process="rm-1",name="mail"')]: '2x40' },
+    fires: ['HearsayJobsWait'],
+  },
+  {
+    when: 'jobs are overdue',
+    but: { [of('hearsay_jobs_overdue_seconds', 'process="rm-1",name="mail"')]: '900x40' },
+    fires: ['HearsayJobsWait'],
+  },
+  {
+    when: 'the jobs of a restored cluster are paused',
+    but: { [of('hearsay_jobs_paused', 'process="rm-1"')]: '1x40' },
+    fires: ['HearsayJobsWait'],
+  },
+  {
     when: 'rows have lost their parent',
     but: { [of('hearsay_orphan_rows', 'process="rm-1"')]: '2x40' },
     fires: ['HearsayOrphans'],

@@ -1,0 +1,3 @@
+/** The door to scheduled work. */
+
+export { jobsReportOf } from './report.js';

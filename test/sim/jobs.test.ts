@@ -1,0 +1,15 @@
+/** The test of jobs passes its first seeds (rule N25). */
+
+import { expect } from 'chai';
+import { playJobs } from '../../lab/sim/releases/jobs/play-jobs.js';
+
+describe('the test of jobs', function () {
+  this.timeout(120_000);
+
+  for (const seed of [1, 4])
+    it(`passes seed ${seed}`, async () => {
+      const { violations, plan, outcomes } = await playJobs({ seed });
+      expect(violations, plan).to.deep.equal([]);
+      expect(outcomes).to.include('seeds with a kill between effect and finish');
+    });
+});
