@@ -89,7 +89,15 @@ function decided(
   const { operation, args } = body;
   assert(database.inTrial !== undefined, 'the database cannot undo a trial');
   const decision = database.inTrial(() =>
-    recording.decide(database, operation, args, context, [], needsRows, tried),
+    recording.decide(
+      database,
+      operation,
+      args,
+      { mayCompress: true, ...context },
+      [],
+      needsRows,
+      tried,
+    ),
   );
   if (typeof decision !== 'string') return null;
   expectFitting(operation, args, withSharedTexts(decision));
