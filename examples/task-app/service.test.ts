@@ -60,6 +60,23 @@ test('stars are personal, and only the author removes and restores a task', asyn
   expect((await ann.query('list', { list })).value).toEqual([]);
 });
 
+test('a removed task is purged after 30 days, unless it was restored', async () => {
+  await using cluster = await startCluster({ service, replicas: 1 });
+  await using ann = await connect<typeof service>(cluster.frontends, { user: 'ann' });
+  const list = COMMON_LIST;
+  const ids = async () => (await ann.query('list', { list })).value.map(({ id }) => id);
+
+  for (const id of ['a', 'b']) {
+    await ann.update('add', { list, id, title: 'Milk' });
+    await ann.update('remove', { list, id });
+  }
+  await cluster.advance(29 * 86_400_000);
+  await ann.update('restore', { list, id: 'b' });
+  expect(await ids()).toEqual(['a', 'b']);
+  await cluster.advance(2 * 86_400_000);
+  expect(await ids()).toEqual(['b']);
+});
+
 test('one of two users gets a task, and a nickname is unique', async () => {
   await using cluster = await startCluster({ service, replicas: 1 });
   await using ann = await connect<typeof service>(cluster.frontends, { user: 'ann' });

@@ -103,6 +103,11 @@ function taskOf(db: Database, { list, id }: { list: string; id: string }) {
   return get(db, task.where('list', '=', list).where('id', '=', id));
 }
 
+const KEPT_MS = 30 * 86_400_000;
+
+/** A later job with this key replaces the earlier job. */
+const expiryOf = (list: string, id: string) => JSON.stringify(['expiry', list, id]);
+
 export const service = defineService({
   name: 'task-app',
   version: 1,
@@ -265,13 +270,19 @@ export const service = defineService({
       about: 'Hide a task until it is restored or purged',
       ordering: 'causal',
       args: ofTask,
-      apply: (db, { list, id }) => db.patch('tasks', { list, id }, { removed: true }),
+      apply(db, { list, id }) {
+        db.patch('tasks', { list, id }, { removed: true });
+        db.schedule('expire', { list, id }, { key: expiryOf(list, id), afterMs: KEPT_MS });
+      },
     },
     restore: {
       about: 'Undo the removal of a task',
       ordering: 'causal',
       args: ofTask,
-      apply: (db, { list, id }) => db.patch('tasks', { list, id }, { removed: false }),
+      apply(db, { list, id }) {
+        db.patch('tasks', { list, id }, { removed: false });
+        db.unschedule(expiryOf(list, id));
+      },
     },
     purge: {
       about: 'Delete a removed task for good, unless it was restored',
@@ -280,6 +291,16 @@ export const service = defineService({
       args: ofTask,
       apply(db, { list, id }) {
         if (taskOf(db, { list, id })?.removed) db.remove('tasks', { list, id });
+      },
+    },
+    expire: {
+      about: 'Purge a task that was removed 30 days ago',
+      // No client can call this update. The cluster runs it once, at the time that `remove` has chosen.
+      internal: true,
+      ordering: 'forced',
+      args: z.object({ list, id }),
+      apply(db, task) {
+        if (taskOf(db, task)?.removed) db.remove('tasks', task);
       },
     },
     take: {
