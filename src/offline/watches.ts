@@ -17,6 +17,10 @@ export class Watches {
     this.#context = context;
   }
 
+  get size(): number {
+    return this.#watched.size;
+  }
+
   get(key: string): Watch | undefined {
     return this.#watched.get(key)?.watch;
   }
