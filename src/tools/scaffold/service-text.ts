@@ -62,6 +62,42 @@ function tableLines(table: PlannedTable): string[] {
   return block(`${table.name}: {`, fields, '},');
 }
 
+/** Shows a scope with one row and the rows that refer to it. Returns no lines unless some table has such a reference. */
+function scopeLines(tables: readonly PlannedTable[]): string[] {
+  const childrenOf = (parent: PlannedTable) =>
+    tables.flatMap((child) =>
+      child.references
+        .filter(
+          ({ table, columns }) => table === parent.name && child !== parent && columns.length === 1,
+        )
+        .map(({ columns }) => ({ child, column: columns[0] })),
+    );
+  const [root] = tables.toSorted((one, other) => childrenOf(other).length - childrenOf(one).length);
+  const key = root?.key[0]?.name;
+  if (root === undefined || childrenOf(root).length === 0) return [];
+  const statements = [
+    `SELECT * FROM "${root.name}" WHERE "${key}" = :${key}`,
+    ...childrenOf(root).map(
+      ({ child, column }) =>
+        `SELECT * FROM "${child.name}" WHERE "${column}" IN (SELECT "${key}" FROM "${root.name}")`,
+    ),
+  ];
+  const fields = [
+    `by: ['${key}'],`,
+    ...block(
+      'tables: [',
+      statements.map((sql) => `'${sql}',`),
+      '],',
+    ),
+    'queries: [],',
+    'allow: () => false, // Return true for the callers who may hold these rows.',
+  ];
+  return [
+    `To let a device hold one row of ${root.name} with its related rows, declare a scope:`,
+    ...block('scopes: {', block('related: {', fields, '},'), '},'),
+  ].map((line) => `  // ${line}\n`);
+}
+
 /** `others` names the views and the like, which the service lacks. */
 export function serviceText(
   name: string,
@@ -82,7 +118,7 @@ export const service = defineService({
   name: '${name}',
   version: 1,
   tables,
-  queries: {
+${scopeLines(tables).join('')}  queries: {
     counts: {
       about: 'The number of rows in each table',
       args: z.object({}),

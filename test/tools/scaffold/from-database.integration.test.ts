@@ -51,6 +51,18 @@ describe('hearsay new --from', () => {
   });
   after(() => rmSync(folder, { recursive: true }));
 
+  it('shows a scope over integer keys, which works without its comment signs', async () => {
+    const active = source.replace(/^  \/\/ scopes: [^]*?^  \/\/ },\n/m, (lines) =>
+      lines.replaceAll('  // ', ''),
+    );
+    writeFileSync(at('shop/scoped.js'), active);
+    const scope = (await loadService(at('shop/scoped.js'))).scopes?.byName.get('related');
+    expect(scope?.tables.map(({ table }) => table.name))
+      .to.include('people')
+      .and.have.length.above(1);
+    expect(scope?.selection.isText).to.deep.equal([false]);
+  });
+
   it('declares keys, types, defaults, unique columns, indexes and references', () => {
     for (const line of [
       'key: { line: z.int(), order: z.int() },',
