@@ -7,10 +7,11 @@ import {
   sharingService,
   type Write,
 } from '../../lab/sim/releases/sharing/sharing-service.js';
-import type { SentRow } from '../../src/base/rows/rows-query.js';
+import type { ScopeLayout, SentRow } from '../../src/base/rows/rows-query.js';
 import { Copy } from '../../src/device/copy.js';
 import type { Group } from '../../src/device/group.js';
 import { LocalService } from '../../src/device/local-service.js';
+import { gapsIn } from '../../src/device/row-gaps.js';
 import { ScopeGuard } from '../../src/device/scope-guard.js';
 import { defineService, inputOfService } from '../../src/engine/service/define.js';
 import { checkConvergence } from '../../src/tools/kit/check-convergence.js';
@@ -66,6 +67,19 @@ describe('selected rows', function () {
       const next = await rows.open({ isOffline: true });
       expect((await rows.answered(next.watch('all', ANN))).value).to.have.length(1);
     }));
+
+  it('show no default for a column that an earlier version has left out', () => {
+    const layoutOf = (version: number, columns: string): ScopeLayout => {
+      const tables = [`SELECT ${columns} FROM docs WHERE owner = :user`];
+      const scopes = { mine: { by: ['user'], tables, queries: [], allow: () => true } };
+      const input = inputOfService(sharingService(defineService, version));
+      return defineService({ ...input, scopes } as typeof input).scopes?.byName.get('mine')
+        ?.layout as ScopeLayout;
+    };
+    expect(gapsIn(layoutOf(2, '*'), layoutOf(1, 'id, owner, title, due'))).to.deep.equal([
+      { table: 'docs', column: 'price', cause: 'missing' },
+    ]);
+  });
 
   it('keep the values of the scope that still holds a shared row', () => {
     const group = new LocalService(service).groupNamed('[["mine","ann"],["mine","bob"]]') as Group;

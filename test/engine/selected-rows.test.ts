@@ -258,6 +258,26 @@ describe('a scope with statements', () => {
       );
   });
 
+  it("shares no watch's run between users whose `needs` differ", async () => {
+    const own: Query = {
+      args: z.object({}),
+      needs: (_args, { user }) => [{ mine: { user } }],
+      run: (db) => db.all('SELECT doc FROM shares'),
+    };
+    const replica = await Replica.of(selecting(['shares'], ['user'], { own }));
+    replica.write(
+      ['put', 'shares', { user: 'ann', doc: 1 }],
+      ['put', 'shares', { user: 'bob', doc: 2 }],
+    );
+    const watch = (user: string): unknown =>
+      replica.tracking.recordReads(new Set(), () =>
+        replica.engine.read({ operation: 'own', args: {}, user, precondition: null }),
+      );
+    expect(['ann', 'bob'].map(watch)).to.deep.equal(
+      [1, 2].map((doc) => ({ kind: 'value', value: [{ doc }] })),
+    );
+  });
+
   it('leaves a page that cannot place whole keys to the cluster', async () => {
     expect((await Replica.of(SHARING)).rows(['ann'], false)).to.deep.equal({ kind: 'foreign' });
     expect((await Replica.of(selecting(['shares']))).rows(['ann'], false)).to.include({

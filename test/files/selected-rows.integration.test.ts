@@ -3,6 +3,8 @@
 import { expect } from 'chai';
 import { z } from 'zod';
 import { FILE } from '../../src/base/file-reference.js';
+import { inputOfService } from '../../src/engine/service/define.js';
+import { openSqlDatabase } from '../../src/engine/sqlite/sql-database.js';
 import {
   type Client,
   defineService,
@@ -12,7 +14,7 @@ import {
   uploadFile,
 } from '../../src/index.js';
 import { userAt } from './either-store.js';
-import { cleanUp, expectSame, photo, start } from './support.js';
+import { cleanUp, closedLater, expectSame, photo, start } from './support.js';
 
 const [text, int] = [z.string(), z.int()];
 const scan = file({ maxBytes: 1e6 });
@@ -88,6 +90,19 @@ describe('the file of a selected row', function () {
     }
     await bob.update('share', { user: 'eve', doc: 5 });
     await expectHeld(eve, 'eve');
+  });
+
+  it("stops a release that would take a table's files from their scope to their rows, or back", async () => {
+    const all = { by: [], tables: ['docs'], queries: [], allow: () => true };
+    const plain = defineService({ ...inputOfService(service), scopes: { all } });
+    for (const [earlier, later, owner] of [
+      [plain, service, 'the scope all'],
+      [service, plain, 'their rows'],
+    ] as const) {
+      const db = closedLater(await openSqlDatabase());
+      earlier.createTables(db);
+      expect(() => later.bringForward(db)).to.throw(`the files of docs are stored under ${owner}`);
+    }
   });
 
   it('follows its row to another key, if the caller has held the row', async () => {
