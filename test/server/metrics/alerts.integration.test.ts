@@ -123,12 +123,12 @@ const CASES: readonly Case[] = [
   },
   {
     when: 'jobs have failed',
-    but: { [of('hearsay_failed_jobs', 'process="rm-1",name="mail"')]: '2x40' },
+    but: { [of('hearsay_failed_jobs', 'process="rm-1"')]: '2x40' },
     fires: ['HearsayJobsWait'],
   },
   {
     when: 'jobs are overdue',
-    but: { [of('hearsay_jobs_overdue_seconds', 'process="rm-1",name="mail"')]: '900x40' },
+    but: { [of('hearsay_jobs_overdue_seconds', 'process="rm-1"')]: '900x40' },
     fires: ['HearsayJobsWait'],
   },
   {
@@ -299,7 +299,7 @@ describe('alert rules', () => {
     const rules = [...read('deploy/alerts.yml').matchAll(/- alert: (\w+)/g)].map(
       ([, name]) => name,
     );
-    expect(rules).to.have.length(35);
+    expect(rules).to.have.length(36);
     expect(new Set(CASES.flatMap(({ fires }) => fires))).to.deep.equal(new Set(rules));
   });
 
