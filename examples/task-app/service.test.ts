@@ -5,6 +5,7 @@ import { COMMON_LIST, service } from './service.ts';
 
 /** Random updates on only a few tasks, so that they conflict. */
 const workload: Workload<typeof service> = {
+  begin: [{ user: 'ann', operation: 'join', args: {} }],
   makeUpdate(random) {
     const list = random.pick([COMMON_LIST, 'home']);
     const id = random.pick(['a', 'b', 'c']);
