@@ -1,6 +1,7 @@
 /** Takes updates out of the queue without success: into the list `failed`, or for good (rule A29). */
 
 import type { Failure, QueuedUpdate } from '../api.js';
+import { resultNotesOf } from './second-results.js';
 import {
   type Done,
   frozen,
@@ -61,6 +62,7 @@ export function fail(state: StoreState, failed: Pending, failure: Failure, keeps
     revision,
     supersededBy,
     keepsId,
+    ...resultNotesOf(failed),
   });
   removeWithDependants(state, [update]);
 }
@@ -87,6 +89,7 @@ export function removeWithDependants(state: StoreState, removed: readonly Cause[
       supersededBy: pending.supersededBy,
       rank: kept,
       keepsId: isHarmless(pending),
+      ...resultNotesOf(pending),
     });
     return false;
   });
@@ -107,7 +110,7 @@ export function failAll(state: StoreState, message: string): void {
     const { update, dependsOn, newKeys, revision } = pending;
     const outcome = isHarmless(pending) ? 'refused' : 'unknown';
     const failure = { outcome, code: 'UNAVAILABLE', message } as const;
-    list(state, update, failure, { dependsOn, newKeys, revision, keepsId: isHarmless(pending) });
+    list(state, update, failure, { dependsOn, newKeys, revision, keepsId: isHarmless(pending), ...resultNotesOf(pending) });
   }
   state.waiting.clear();
   state.changes++;

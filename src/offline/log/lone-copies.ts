@@ -1,6 +1,7 @@
 /** Keeps the done updates that only one disk is known to have, however old they are (rule K13). */
 
 import { LIMITS } from '../../base/limits.js';
+import { resultDigestOf } from './second-results.js';
 import { type Done, serialOf, sizeOf, type StoreState } from './state.js';
 
 /** Without its whole stamp, an update could not be sent again with the same body. */
@@ -24,7 +25,7 @@ export function noteAcknowledged(state: StoreState, done: Done): void {
 export function keepIfLone(state: StoreState, done: Done): void {
   if (!isLone(state, done)) return;
   const { olderLone } = state;
-  olderLone.push({ ...done, result: null });
+  olderLone.push({ ...done, result: null, ...(done.result !== null && { resultDigest: resultDigestOf(done) }) });
   state.olderLoneBytes += sizeOf(done.update);
   while (olderLone.length > LIMITS.outboxUpdates || state.olderLoneBytes > LIMITS.outboxBytes)
     state.olderLoneBytes -= sizeOf((olderLone.shift() as Done).update);

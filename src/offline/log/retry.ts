@@ -8,6 +8,7 @@ import type { QueuedUpdate } from '../api.js';
 import { isInRun } from './done.js';
 import { describeIfFailed, dismiss } from './failures.js';
 import { queueAtItsTime, UNSENT } from './outbox.js';
+import { resultNotesOf } from './second-results.js';
 import {
   callIn,
   type EntryOf,
@@ -75,8 +76,8 @@ export function retry(
     redirectDependants(state, id, replacedBy);
     return replacedBy;
   }
-  const { dependsOn, completed, edits, newKeys, revision, rank, keepsId } =
-    state.repeats.get(id) ?? UNRECORDED;
+  const repeat = state.repeats.get(id) ?? UNRECORDED;
+  const { dependsOn, completed, edits, newKeys, revision, rank, keepsId } = repeat;
   if (describeIfFailed(state, dependsOn) !== null)
     return state.failed.some((update) => update.id === dependsOn) && id;
   const n = numberIn(id);
@@ -94,6 +95,7 @@ export function retry(
     state.pending.splice(at, 0, {
       ...pending,
       ...UNSENT,
+      ...resultNotesOf(repeat),
       edits,
       newKeys,
       revision,
@@ -111,7 +113,7 @@ export function retry(
   const queued = pendingWithId(state, newId);
   if (queued !== undefined && rank?.most !== undefined)
     Object.assign(queued, { rank, isOvertaken: true });
-  if (queued !== undefined) queued.revision = revision;
+  if (queued !== undefined) Object.assign(queued, { revision }, resultNotesOf(repeat));
   redirectDependants(state, id, newId);
   for (const open of [...state.repeats.values(), ...state.pending])
     if (open.newKeys !== undefined)

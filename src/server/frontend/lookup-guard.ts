@@ -7,6 +7,7 @@ import {
   givenIn,
   type OperationDescription,
 } from '../../base/operation-description.js';
+import { NOT_FOUND_BY_LOOKUP } from '../../compat/wording.js';
 import type { Rejection } from '../../log/update-form.js';
 import type { Scheduler } from '../../platform/ports/scheduler.js';
 import type { LinkId } from '../../platform/runtime/links.js';
@@ -93,7 +94,7 @@ export class LookupGuard {
       ...(caller && { caller }),
     } as const;
     lookups.ask(client, lookup, (reply) => {
-      const message = `${operation.name} has values that its lookup does not find, or finds no longer: make a new update`;
+      const message = `${operation.name} ${NOT_FOUND_BY_LOOKUP}, or finds no longer: make a new update`;
       const reason =
         reply.kind === 'failed' ? reasonOf(reply) : { code: 'REFUSED' as const, message };
       if (callers.get(client) !== undefined)
