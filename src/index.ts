@@ -76,6 +76,7 @@ export { describeFile, downloadFile, uploadFile } from './files/transfer.js';
 export { defineTable } from './engine/contract/table-definition.js';
 export type {
   EditOptions,
+  UpsertOptions,
   MergedDatabase,
   TableDefinition,
 } from './engine/contract/table-definition.js';

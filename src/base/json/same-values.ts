@@ -5,6 +5,9 @@ type Container = Readonly<Record<string, unknown>>;
 export const isContainer = (value: unknown): value is Container =>
   typeof value === 'object' && value !== null;
 
+export const valuesIn = (value: unknown): unknown[] =>
+  isContainer(value) ? Object.values(value).flatMap(valuesIn) : [value];
+
 /** An undefined property counts as absent. */
 export const isSame = (one: unknown, other: unknown): boolean =>
   Object.is(one, other) ||

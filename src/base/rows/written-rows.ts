@@ -14,23 +14,43 @@ const CHANGED = '~';
 const OTHERS = '-';
 /** Stands for the rows beyond the limit. */
 const MORE = '+';
+/** Precedes the mark of a value in a new row. */
+const VALUE = '=';
+/** Stands between the mark of the row that an upsert has offered, and the key that it has found. */
+const FOUND = '>';
 
 export interface WrittenRow {
   /** The table's identity (rule N4). */
   readonly table: string;
   readonly key: readonly unknown[];
   readonly isCreated: boolean;
+  /** An upsert has found this row in place of a new row with this key. */
+  readonly offeredKey?: readonly unknown[] | undefined;
 }
 
 export const markOfRow = (table: string, key: readonly unknown[]): string =>
   digestOf(JSON.stringify([table, key])).slice(0, MARK_DIGITS);
 
+export const markOfValue = (table: string, column: string, value: unknown): string =>
+  VALUE + markOfRow(table, [column, value]);
+
+function wordsOf({ table, key, isCreated, offeredKey }: WrittenRow): string[] {
+  const word = (isCreated ? '' : CHANGED) + markOfRow(table, key);
+  if (offeredKey === undefined) return [word];
+  return [word, markOfRow(table, offeredKey) + FOUND + encodeURIComponent(JSON.stringify(key))];
+}
+
 /** The text is empty only if the update has written nothing. */
-export function describeWritten(rows: readonly WrittenRow[], hasOthers: boolean): string {
+export function describeWritten(
+  rows: readonly WrittenRow[],
+  hasOthers: boolean,
+  valueMarks: readonly string[],
+): string {
   const words = rows
     .toSorted((one, other) => Number(other.isCreated) - Number(one.isCreated))
     .slice(0, LIMITS.reportedRows)
-    .map(({ table, key, isCreated }) => (isCreated ? '' : CHANGED) + markOfRow(table, key));
+    .flatMap(wordsOf)
+    .concat(valueMarks);
   if (hasOthers) words.push(OTHERS);
   if (rows.length > LIMITS.reportedRows) words.push(MORE);
   return [...new Set(words)].join(' ');
@@ -45,4 +65,15 @@ export function writeOfRow(
   if (words.includes(mark)) return 'created';
   if (words.includes(CHANGED + mark)) return 'changed';
   return words.includes(MORE) ? undefined : 'none';
+}
+
+export const hasWrittenValue = (written: string, mark: string): boolean =>
+  written.split(' ').includes(mark);
+
+/** Returns the key of the row that an upsert has found in place of the row with this mark. */
+export function keyFoundFor(written: string, mark: string): readonly unknown[] | undefined {
+  const start = mark + FOUND;
+  const word = written.split(' ').find((each) => each.startsWith(start));
+  if (word === undefined) return undefined;
+  return JSON.parse(decodeURIComponent(word.slice(start.length))) as unknown[];
 }

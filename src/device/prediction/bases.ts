@@ -1,11 +1,14 @@
 /** Finds the **bases** of a call: the earlier updates whose predicted rows or new scopes it uses (rule N12). */
 
+import { valuesIn } from '../../base/json/same-values.js';
 import type { TabContext } from '../../offline/context.js';
 import { type NewKey, numberIn, type StoredUpdate } from '../../offline/log/state.js';
 import type { BegunScopes } from '../begun-scopes.js';
 import { scopeNameOf } from '../group.js';
 import type { LocalService } from '../local-service.js';
-import { CallTrial, type ShownRows } from './call-trial.js';
+import { CallTrial, type RowBasis } from './call-trial.js';
+import { type Basis, basesByIds } from './kept-ids.js';
+import type { ShownRows } from './trial-runs.js';
 
 interface Device {
   readonly service: LocalService;
@@ -21,8 +24,12 @@ export function basesOfCall(
   shown: readonly ShownRows[],
 ): NewKey[] {
   const { user } = context.options;
-  if (begun.parts.length === 0 && shown.every(({ copy }) => copy.predictedRows.isEmpty)) return [];
-  const trial = new CallTrial(call, service.predict(call, user), user, shown);
+  const recording = service.predict(call, user);
+  const byIds = basesByIds({ service, context }, recording.writes, shown);
+  const hasPredicted =
+    begun.parts.length > 0 || shown.some(({ copy }) => !copy.predictedRows.isEmpty);
+  if (!hasPredicted && byIds.length === 0) return [];
+  const trial = new CallTrial(call, recording, user, shown);
   const parts = new Set([
     ...service.partsUsedBy(call, trial.writes ?? []),
     ...(trial.writes ? [] : begun.parts.filter((part) => trial.names(scopeNameOf(part).prefix))),
@@ -31,15 +38,36 @@ export function basesOfCall(
     const creator = begun.basisOf(part);
     return creator === undefined ? [] : [{ key: scopeNameOf(part).prefix, creator }];
   });
-  const rows = trial.rowBases(dependsOn).map(({ write, creator, isProvisional, needsKey }) => ({
-    key: write.key as NewKey['key'],
-    creator,
-    ...(needsKey && { mark: service.marks.of(write.table, write.key) }),
-    ...(needsKey && isProvisional && { isProvisional }),
-  }));
-  return [...scopes, ...rows]
+  const given = valuesIn(call.args);
+  const rows = trial.rowBases(dependsOn).map((basis) => storedFormOf(basis, service, given));
+  const marks = new Set(rows.map(({ mark }) => mark));
+  const unshown = byIds
+    .filter(({ mark }) => !marks.has(mark) && marks.add(mark))
+    .map((basis) => (given.includes(basis.creator) ? { ...basis, isNamed: true as const } : basis));
+  return [...scopes, ...rows, ...unshown]
     .sort((one, other) => numberIn(one.creator) - numberIn(other.creator))
     .map((basis) =>
       numberIn(basis.creator) > context.journal.state.n ? { ...basis, assumedId: call.id } : basis,
     );
+}
+
+function storedFormOf(
+  { write, creator, isProvisional, needsKey, isEdited, foundBy }: RowBasis,
+  { marks }: LocalService,
+  given: readonly unknown[],
+): Basis {
+  const { table, key, values } = write;
+  const last = key.at(-1);
+  const uses = typeof last === 'string' ? given.filter((value) => value === last).length : 0;
+  // Another argument may equal any text but an id by chance.
+  const isNamed = last === creator ? uses > 0 : isEdited && uses === 1;
+  const valueMarks = foundBy.map((column) => marks.ofValue(table, column, values[column]));
+  return {
+    key: key as NewKey['key'],
+    creator,
+    ...(needsKey && { mark: marks.of(table, key) }),
+    ...(((needsKey && isProvisional) || valueMarks.length > 0) && { isProvisional: true }),
+    ...(needsKey && isNamed && { isNamed }),
+    ...(valueMarks.length > 0 && { valueMarks }),
+  };
 }

@@ -1,29 +1,29 @@
 /** Tries a call on the shown rows, to find the predicted rows on which it rests (rule N12). Each trial is undone. */
 
-import { isSame } from '../../base/json/same-values.js';
+import { valuesIn } from '../../base/json/same-values.js';
 import type { RowKey } from '../../engine/for-devices.js';
 import type { QueuedUpdate } from '../../offline/api.js';
-import type { Copy } from '../copy.js';
-import type { Group } from '../group.js';
-import type { PredictedRow } from './predicted-rows.js';
+import { keyRiskOf } from './key-risk.js';
+import { computedIn, type PredictedRow } from './predicted-rows.js';
 import {
   creates,
-  isWriteIn,
   type Prediction,
   type Recording,
   rowOf,
-  type Run,
   type RunOnRows,
-  runOrNull,
-  valuesIn,
   type Write,
 } from './prediction.js';
 import { likeliestFirst } from './shared-runs.js';
-
-export interface ShownRows {
-  readonly group: Group;
-  readonly copy: Copy;
-}
+import {
+  isAt,
+  keyNamesOf,
+  movedKeyOf,
+  otherThan,
+  removalOf,
+  type ShownRows,
+  tried,
+  triedWith,
+} from './trial-runs.js';
 
 /** A predicted row on which a call rests. */
 export interface RowBasis {
@@ -33,30 +33,10 @@ export interface RowBasis {
   readonly isProvisional: boolean;
   /** The call is right only for the shown key. Otherwise the success of the creating update suffices. */
   readonly needsKey: boolean;
-}
-
-/** Moves a numbered row beyond all others. */
-const FAR = 2 ** 20;
-
-const isAt = (write: Pick<Write, 'table' | 'key'>, table: string, key: RowKey): boolean =>
-  write.table === table && isSame(write.key, key);
-
-const keyNamesOf = ({ group }: ShownRows, table: string): string[] =>
-  group.schema.tables.get(table)?.key.map(({ name }) => name) ?? [];
-
-/** `change` is an SQL statement with its parameters, which runs first. */
-function tried(
-  { copy: { db }, group }: ShownRows,
-  run: RunOnRows,
-  change?: [string, RowKey],
-): Run | null {
-  db.exec('SAVEPOINT trial');
-  try {
-    if (change !== undefined) db.arrays(...change);
-    return runOrNull(run(db, group));
-  } finally {
-    db.exec('ROLLBACK TO trial; RELEASE trial');
-  }
+  /** The call writes the row, or a row below it. */
+  readonly isEdited: boolean;
+  /** The computed columns by whose values the call finds the row. */
+  readonly foundBy: readonly string[];
 }
 
 export class CallTrial {
@@ -97,80 +77,107 @@ export class CallTrial {
   rowBases(dependsOn: string | null): RowBasis[] {
     const used = (this.writes ?? []).flatMap((write) => [write, ...(write.parents ?? [])]);
     const values = new Set([...this.#given, ...used.flatMap(({ key }) => key)]);
-    const bases = new Map<string, RowBasis | null>();
+    const judged = new Map<string, RowBasis | null>();
     // The group that can run the call decides for the rows that it shows.
-    for (const rows of new Set([this.#reader?.rows ?? [], this.#shown].flat()))
-      for (const row of rows.copy.predictedRows.endingWith(values)) {
-        const name = `${row.creator.update.id} ${rowOf(row.write)}`;
-        if (!bases.has(name)) bases.set(name, this.#basisOn(row, rows, dependsOn));
+    for (const rows of new Set([this.#reader?.rows ?? [], this.#shown].flat())) {
+      const { predictedRows } = rows.copy;
+      for (const row of [
+        ...predictedRows.endingWith(values),
+        ...predictedRows.withComputed(this.#given),
+      ]) {
+        const name = `${row.creator} ${rowOf(row.write)}`;
+        if (!judged.has(name)) judged.set(name, this.#basisOn(row, rows, dependsOn));
       }
-    return [...bases.values()].filter((basis) => basis !== null);
+    }
+    const bases = [...judged.values()].filter((basis) => basis !== null);
+    // One update may give its id to several rows. A call that edits one of these means that row.
+    const isImplied = ({ creator, write, isEdited, foundBy }: RowBasis): boolean =>
+      !isEdited &&
+      foundBy.length === 0 &&
+      creator === write.key.at(-1) &&
+      bases.some((other) => other.isEdited && other.write.key.at(-1) === creator);
+    return bases.filter((basis) => !isImplied(basis));
   }
 
   #basisOn(row: PredictedRow, rows: ShownRows, dependsOn: string | null): RowBasis | null {
-    const { write, creator } = row;
+    const { write, creator, rerun } = row;
     const { table, key } = write;
-    const { id } = creator.update;
     const isPassed = this.#given.has(key.at(-1));
     const isWritten = this.writes?.some((each) => isAt(each, table, key)) ?? this.names(key);
-    const isParent = this.writes?.some((each) => isBelow(each, write, rows)) === true;
-    if (!isWritten && !(isPassed && (isParent || id === dependsOn))) return null;
-    const isProvisional = (row.isProvisional ??= this.#mayGetOtherKey(row, rows));
-    // No other user's update writes such a key.
-    if (!isProvisional && (key.includes(this.#user) || key.includes(id))) return null;
-    if (!(isProvisional && isPassed) && this.#wouldCreate(write, rows)) return null;
-    const needsKey = isWritten ? !this.#follows(write, rows) : isProvisional;
-    return { write, creator: id, isProvisional, needsKey };
-  }
-
-  /** Runs the creating update a second time, as another user's update would run first. */
-  #mayGetOtherKey({ write, creator }: PredictedRow, rows: ShownRows): boolean {
-    const { table, key } = write;
-    const again = this.#shown
-      .filter(({ group }) => isWriteIn(write, group))
-      .reduce<Run | null>((found, each) => found ?? tried(each, creator.runOn), null);
-    if (again !== null && again.writes.length > 0)
-      return again.created.some((each) => each.table === table);
-    const [last, { id, args }] = [key.at(-1), creator.update];
-    // Another argument may equal a small number by chance.
-    return typeof last === 'string'
-      ? ![id, this.#user, ...valuesIn(args)].includes(last)
-      : args[keyNamesOf(rows, table).at(-1) ?? ''] !== last;
+    const isEdited =
+      isWritten || (isPassed && this.writes?.some((each) => isBelow(each, write, rows)) === true);
+    const foundBy = this.#columnsThatFind(row, rows);
+    const isUsed = isEdited || foundBy.length > 0 || (isPassed && creator === dependsOn);
+    const isText = typeof key.at(-1) === 'string' && key.at(-1) !== this.#user;
+    if (!isUsed && !(isPassed && isText)) return null;
+    const risk = (row.risk ??= keyRiskOf(row, this.#user, this.#shown));
+    const isProvisional = risk === 'other-key';
+    if (!isUsed && !isProvisional && (key.at(-1) !== creator || rerun === undefined)) return null;
+    // No other user's update writes such a key, and another device of this user means the same row by it.
+    const isOwn = key.includes(creator) ? rerun === undefined : key.includes(this.#user);
+    if (isOwn && risk === 'none' && foundBy.length === 0) return null;
+    if (!(isProvisional && isPassed) && this.#wouldCreate(row, rows, isPassed)) return null;
+    const needsKey =
+      rerun !== undefined && (isWritten ? !this.#follows(write, rows) : isProvisional && isPassed);
+    return { write, creator, isProvisional, needsKey, isEdited, foundBy };
   }
 
   /** Whether the call would create the row if that were missing, and so needs no earlier update. */
-  #wouldCreate({ table, key }: Write, rows: ShownRows): boolean {
-    const reader = this.#reader;
-    if (reader === null)
-      return this.writes?.find((each) => isAt(each, table, key))?.method === 'ensure';
-    const run = tried(rows, reader.run, [
-      `DELETE FROM "${table}" WHERE ${whereOf(rows, table)}`,
-      key,
-    ]);
-    return run?.writes.some((each) => isAt(each, table, key) && creates(each)) === true;
+  #wouldCreate({ write, rerun }: PredictedRow, rows: ShownRows, isPassed: boolean): boolean {
+    const { table, key } = write;
+    if (this.#reader === null) {
+      const own = this.writes?.find((each) => isAt(each, table, key));
+      // The call's own check judges a row that has made another check refuse.
+      return own?.method === 'ensure' || (own?.checkedBy !== undefined && rerun === undefined);
+    }
+    const isNew = (each: Write): boolean => each.table === table && creates(each);
+    const created = tried(rows, this.#reader.run, [removalOf(write)])?.writes.filter(isNew) ?? [];
+    if (created.some((each) => isAt(each, table, key))) return true;
+    // The call finds a row or creates one, under a key of its own.
+    return !isPassed && created.length > 0 && this.writes?.some(isNew) !== true;
   }
 
   /** Whether the call finds the row by a read, whatever the row's key is. */
-  #follows({ table, key }: Write, rows: ShownRows): boolean {
+  #follows(write: Write, rows: ShownRows): boolean {
     if (this.#reader === null) return false;
-    const last = key.at(-1);
-    const other = typeof last === 'number' ? last + FAR : `${String(last)}~`;
-    const move = `UPDATE OR REPLACE "${table}" SET "${keyNamesOf(rows, table).at(-1)}" = ? WHERE ${whereOf(rows, table)}`;
-    const run = tried(rows, this.#reader.run, [move, [other, ...key]]);
-    return run?.writes.some((each) => isAt(each, table, [...key.slice(0, -1), other])) === true;
+    const { table, key } = write;
+    const column = keyNamesOf(rows, table).at(-1) ?? '';
+    const run = triedWith(rows, this.#reader.run, write, column, otherThan(key.at(-1)));
+    return run?.writes.some((each) => isAt(each, table, movedKeyOf(key))) === true;
+  }
+
+  /** Returns the computed columns whose values the call passes, and without which it misses the row. */
+  #columnsThatFind(row: PredictedRow, rows: ShownRows): string[] {
+    const { writes } = this;
+    const { table, key } = row.write;
+    if (this.#reader?.rows !== rows || writes === undefined) return [];
+    const { run } = this.#reader;
+    const writesRow = (all: Prediction): boolean => all.some((each) => isAt(each, table, key));
+    const namesRow = (all: Prediction): boolean =>
+      all.some((each) =>
+        [...each.key, ...Object.values(each.values)].includes(key.at(-1) as string),
+      );
+    const usesRow = [writesRow, namesRow].find((test) => test(writes)) ?? ((all) => all.length > 0);
+    return computedIn(row)
+      .filter(([, value]) => value !== this.#user && this.#given.has(value))
+      .filter(
+        ([column, value]) =>
+          !usesRow(triedWith(rows, run, row.write, column, otherThan(value))?.writes ?? []),
+      )
+      .map(([column]) => column);
   }
 }
 
-const whereOf = (rows: ShownRows, table: string): string =>
-  keyNamesOf(rows, table)
-    .map((name) => `"${name}" = ?`)
-    .join(' AND ');
-
-/** Whether a write refers to a row, or its key continues the key of that row of another table. A key of the same length must also end with the same column. */
+/**
+ * Whether a write refers to a row of another table: by a reference, by a column with the name of the key's last column, or by
+ * a key that continues the row's key. A key of the same length must also end with the same column.
+ */
 function isBelow(write: Write, parent: Write, rows: ShownRows): boolean {
   if (write.parents?.some((each) => isAt(each, parent.table, parent.key)) === true) return true;
-  if (write.table === parent.table || parent.key.some((value, at) => write.key[at] !== value))
-    return false;
+  if (write.table === parent.table) return false;
+  const lastColumn = keyNamesOf(rows, parent.table).at(-1) ?? '';
+  if (write.values[lastColumn] === parent.key.at(-1)) return true;
+  if (parent.key.some((value, at) => write.key[at] !== value)) return false;
   if (write.key.length > parent.key.length || write.method === 'removeAll') return true;
-  return keyNamesOf(rows, write.table).at(-1) === keyNamesOf(rows, parent.table).at(-1);
+  return keyNamesOf(rows, write.table).at(-1) === lastColumn;
 }

@@ -18,6 +18,9 @@ import { type Arguments, copyArguments } from '../../wire/arguments.js';
 import { withoutMark } from '../../wire/random-mark.js';
 import type { Prediction, Recording } from './prediction.js';
 
+export const isCheckedCausal = (update: Update): boolean =>
+  update.ordering === 'causal' && update.check !== undefined;
+
 export class LocalUpdate {
   readonly operation: string;
   readonly definition: Update;

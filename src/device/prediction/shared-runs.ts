@@ -1,11 +1,11 @@
 /** Lends the writes of a predicted update to the groups that lack the rows which its `apply` reads (rule N12). */
 
-import { isSameJson } from '../../base/json/same-values.js';
+import { isSameJson, valuesIn } from '../../base/json/same-values.js';
 import { LIMITS } from '../../base/limits.js';
 import type { QueuedUpdate } from '../../offline/api.js';
 import type { DeviceDatabase } from '../device-database.js';
 import type { Group } from '../group.js';
-import { isWriteIn, type Rerun, type Run, runOrNull, valuesIn } from './prediction.js';
+import { isWriteIn, type Rerun, type Run, runOrNull } from './prediction.js';
 import { UnshownWarnings, type Warn } from './unshown-warnings.js';
 
 /** The search for a lender nests at most so deep, because each level takes stack. */

@@ -16,8 +16,15 @@ import { isMarked, withMark, withoutMark } from '../../wire/random-mark.js';
 import { shownTimeOf } from '../compat/untimed-updates.js';
 import type { Database } from '../../platform/ports/database.js';
 import { runsOf } from './forced-prediction.js';
-import type { LocalUpdate } from './local-update.js';
-import { NO_WRITES, type Prediction, type Recording, recordWrites, rowOf } from './prediction.js';
+import { isCheckedCausal, type LocalUpdate } from './local-update.js';
+import {
+  creates,
+  NO_WRITES,
+  type Prediction,
+  type Recording,
+  recordWrites,
+  rowOf,
+} from './prediction.js';
 import { withStampMarks } from './stamp-order.js';
 import { MUCH_LATER_MS, provisionalStampOf, stampTextOf } from './stamp-texts.js';
 
@@ -71,7 +78,10 @@ export class UpdateRuns {
     const moving = new Set(this.#writesWithMovingKeys(timed, user, recording));
     if (moving.size > 0 && !this.#local.logsCall) return NO_WRITES;
     // A page must never show a key that the cluster will replace.
-    const writes = recording.writes.filter((write) => !moving.has(write));
+    const isChecked = isCheckedCausal(this.#local.definition);
+    const writes = recording.writes
+      .filter((write) => !moving.has(write))
+      .map((write) => (isChecked && creates(write) ? { ...write, checkedBy: update.id } : write));
     return { ...recording, writes: withStampMarks(writes, provisionalStampOf(timed)) };
   }
 

@@ -151,6 +151,11 @@ export interface EditOptions {
   readonly ifMissing?: 'refuse' | 'skip';
 }
 
+export interface UpsertOptions<Name = string> {
+  /** The columns by which a row counts as the same. Give them an index. */
+  readonly by: readonly Name[];
+}
+
 /** The tables whose rows a removal cannot drop without reading their children. The compiler knows no order of a key. */
 type ReadParents<Tables> = {
   [Name in keyof Tables]: ReadParent<ReferenceIn<Tables[Name]>, KeyNames<Tables[Name]>>;
@@ -191,6 +196,15 @@ export interface MergedDatabase<Tables extends TableDefinitions, Read = never> e
     table: Name,
     row: Row<Tables[Name]> & Only<Seen, ColumnNames<Tables[Name]>>,
   ): void;
+  /**
+   * In a forced update, patches the row that equals `row` in the columns `by`, or else puts `row`. Returns the key of the
+   * written row. If a device has shown the key of `row`, its edits reach the row that the cluster has found.
+   */
+  upsert<Name extends keyof Tables, _InKey = unknown, Seen = unknown>(
+    table: Name,
+    row: Row<Tables[Name]> & Only<Seen, ColumnNames<Tables[Name]>>,
+    options: UpsertOptions<ColumnNames<Tables[Name]>>,
+  ): Key<Tables[Name]>;
   /** Changes the given columns of an existing row. Undefined values are skipped. */
   patch<Name extends keyof Tables, InKey = unknown, Seen = unknown>(
     table: Name,

@@ -110,7 +110,13 @@ export function failAll(state: StoreState, message: string): void {
     const { update, dependsOn, newKeys, revision } = pending;
     const outcome = isHarmless(pending) ? 'refused' : 'unknown';
     const failure = { outcome, code: 'UNAVAILABLE', message } as const;
-    list(state, update, failure, { dependsOn, newKeys, revision, keepsId: isHarmless(pending), ...resultNotesOf(pending) });
+    list(state, update, failure, {
+      dependsOn,
+      newKeys,
+      revision,
+      keepsId: isHarmless(pending),
+      ...resultNotesOf(pending),
+    });
   }
   state.waiting.clear();
   state.changes++;

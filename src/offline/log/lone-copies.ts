@@ -25,7 +25,11 @@ export function noteAcknowledged(state: StoreState, done: Done): void {
 export function keepIfLone(state: StoreState, done: Done): void {
   if (!isLone(state, done)) return;
   const { olderLone } = state;
-  olderLone.push({ ...done, result: null, ...(done.result !== null && { resultDigest: resultDigestOf(done) }) });
+  olderLone.push({
+    ...done,
+    result: null,
+    ...(done.result !== null && { resultDigest: resultDigestOf(done) }),
+  });
   state.olderLoneBytes += sizeOf(done.update);
   while (olderLone.length > LIMITS.outboxUpdates || state.olderLoneBytes > LIMITS.outboxBytes)
     state.olderLoneBytes -= sizeOf((olderLone.shift() as Done).update);

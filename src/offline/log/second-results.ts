@@ -2,7 +2,13 @@
 
 import { digestOf } from '../../base/digest.js';
 import { withoutProof } from '../../wire/lookup-proof.js';
-import { type Done, type Pending, pendingAfter, type ResultNotes, type StoreState } from './state.js';
+import {
+  type Done,
+  type Pending,
+  pendingAfter,
+  type ResultNotes,
+  type StoreState,
+} from './state.js';
 
 /** Covers the update's result, and the values of its lookup. */
 export const resultDigestOf = ({ resultDigest, result, completed }: Done): string =>
