@@ -8,11 +8,6 @@ export const FOREIGN = new HearsayError(
   'the cluster has other tables or scopes than this page, so local queries need the network: reload the page',
 );
 
-export const NEWER_TABLES = new HearsayError(
-  'VERSION',
-  'the cluster runs a later version of the service, with other tables than this page: reload the page',
-);
-
 export const OTHER_COLUMNS = new HearsayError(
   'VERSION',
   'the query reads a column or table that the cluster lacks, or defines otherwise: reload the page, or upgrade the cluster or branch',

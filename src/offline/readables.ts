@@ -65,6 +65,7 @@ export class Readables {
 }
 
 const haveEqualFields = <Value extends object>(one: Value, other: Value): boolean =>
+  Object.keys(one).length === Object.keys(other).length &&
   (Object.keys(one) as (keyof Value)[]).every((key) => Object.is(one[key], other[key]));
 
 /** A listener's error is thrown in a microtask, so that it cannot stop the queue. */

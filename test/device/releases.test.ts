@@ -19,8 +19,9 @@ interface Release {
   readonly tables?: TableDefinitions;
   readonly listed?: readonly string[];
   readonly migration?: string;
-  /** Version 3 follows, with an empty migration. */
+  /** Version 3 follows, with an empty migration or with `conversion`. */
   readonly isThird?: true;
+  readonly conversion?: string;
   /** The columns of the query `titles`. */
   readonly select?: string;
   /** The name of the column `title`. */
@@ -31,7 +32,9 @@ interface Release {
 const todoOf = (release?: Release): Service =>
   defineService({
     ...{ name: 'todo', version: release?.isThird ? 3 : release ? 2 : 1 },
-    migrations: release ? { 2: release.migration ?? '', ...(release.isThird && { 3: '' }) } : {},
+    migrations: release
+      ? { 2: release.migration ?? '', ...(release.isThird && { 3: release.conversion ?? '' }) }
+      : {},
     tables: { tasks: TASKS, tags: { key }, unlisted: { key }, ...release?.tables },
     scopes: {
       workspace: {
@@ -217,7 +220,7 @@ describe('the rows on a device, after a release', function () {
           await rows.answered(shown);
           const answered = shown.length;
           await rows.release(next);
-          await rows.scene.becomes('a notice', () => store.status.get().error?.code === 'VERSION');
+          await rows.scene.becomes('a notice', () => store.status.get().isOutdated === true);
           expect(early).to.deep.equal(await rows.query('all'));
           for (const { value, error } of shown.slice(answered))
             expect([value, error?.code === 'VERSION']).to.deep.equal([before, false]);
@@ -230,6 +233,73 @@ describe('the rows on a device, after a release', function () {
           expect(await offline(rows, next)).to.deep.equal(await rows.query('all'));
         });
       });
+
+  const pricedOf = (columns: TableDefinitions[string]['columns'], conversion?: string): Service =>
+    todoOf({
+      tables: { tasks: { key, columns: { ...TASKS.columns, ...columns } } },
+      ...(conversion && { conversion, isThird: true }),
+    });
+  const CONVERT = 'ALTER TABLE tasks CONVERT';
+  const CONVERSIONS: Record<
+    string,
+    [before: z.ZodType, after: Record<string, z.ZodType>, sql: string, values: unknown[]]
+  > = {
+    'another unit and default': [
+      z.number().default(1.5),
+      { price: z.int().default(150) },
+      `${CONVERT} price FROM REAL DEFAULT 1.5 TO INTEGER USING round(price * 100) ELSE 0`,
+      [undefined, 150, 0.07],
+    ],
+    'numbers from texts that look like numbers': [
+      text.optional(),
+      { price: z.int().optional() },
+      `${CONVERT} price FROM TEXT TO INTEGER USING length(price)`,
+      [undefined, '007', '1e3'],
+    ],
+    'words, in two steps and under a new name': [
+      z.boolean().default(false),
+      { cost: text.default('no!') },
+      `${CONVERT} price FROM INTEGER DEFAULT 0 TO TEXT USING iif(price, 'yes', 'no') ELSE 'no';
+       ALTER TABLE tasks RENAME COLUMN price TO cost;
+       ${CONVERT} cost FROM TEXT DEFAULT 'no' TO TEXT USING cost || '!' ELSE 'no!'`,
+      [undefined, true],
+    ],
+  };
+  for (const [what, [before, after, sql, values]] of Object.entries(CONVERSIONS))
+    it(`serve a page that converts them to ${what}, before and after its cluster`, () => {
+      const [first, next] = [pricedOf({ price: before }), pricedOf(after, sql)];
+      return RowScene.playIn({ service: first }, async (rows) => {
+        const put = (prefix: string) =>
+          rows.update('put', {
+            rows: values.map((price, n) => ({
+              id: prefix + n,
+              ...(price !== undefined && { price }),
+            })),
+          });
+        await put('a');
+        await fill(rows, 10_000);
+        await visit(rows, {});
+        const early = (await offline(rows, next)) as object[];
+        const { watch, store, received } = await rows.open({ service: next });
+        const shown = watch('all');
+        await put('u');
+        const count = early.length + values.length;
+        const { value } = await rows.becomes(
+          shown,
+          'the new rows',
+          (state) => (state.value as object[] | undefined)?.length === count,
+        );
+        expect([received.rows, store.status.get().error]).to.deep.equal([values.length, null]);
+        await store.close();
+        expect(await offline(rows, next)).to.deep.equal(value);
+        expect(await offline(rows, first)).to.deep.equal(await rows.query('all'));
+        await rows.release(next);
+        const final = (await rows.query('all')) as object[];
+        expect([early, value]).to.deep.equal([final.slice(0, early.length), final]);
+        await visit(rows, { service: next });
+        expect(await offline(rows, next)).to.deep.equal(final);
+      });
+    });
 
   /** Version 2 renames the table, its key and its counter. */
   function tallyOf(version: number): Service {
@@ -338,8 +408,8 @@ describe('the rows on a device, after a release', function () {
       await rows.answered(shown);
       expect(store.status.get()).to.include({ error: null }).and.not.have.property('isOutdated');
       await rows.release(SECOND);
-      await rows.scene.becomes('a notice', () => store.status.get().error?.code === 'VERSION');
-      expect(store.status.get().isOutdated).to.equal(true);
+      await rows.scene.becomes('a notice', () => store.status.get().isOutdated === true);
       await rows.agrees(shown, 'titles');
+      expect(store.status.get().error).to.equal(null);
     }));
 });

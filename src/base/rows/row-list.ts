@@ -1,5 +1,6 @@
 /** The JSON form of several rows, on the wire and in a device's storage. Rows with the same columns share their names (rule A44). */
 
+import { digestOf } from '../digest.js';
 import type { RowValue, SentRow } from './rows-query.js';
 
 /** A table's name, and then the names of the values that follow a row's key. */
@@ -16,6 +17,13 @@ export interface RowTexts {
 
 export const headingOf = (table: string, values: SentRow[3]): string =>
   JSON.stringify([table, ...Object.keys(values)]);
+
+/** Whether a row still has the key and the values from which a replica has computed its id (rule A41). */
+export function matchesItsId([id, table, key, values]: SentRow): boolean {
+  const names = Object.keys(values).sort();
+  const all = [...key, ...names.map((name) => values[name])];
+  return digestOf(JSON.stringify([table, ...names]) + JSON.stringify(all)).startsWith(id);
+}
 
 /** Returns a `RowList` as JSON. The rows must have different keys, because their order changes. */
 export function rowListOf(rows: readonly RowTexts[]): string {
