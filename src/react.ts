@@ -120,6 +120,7 @@ const NO_ANSWER = constant<QueryState>({
 
 const NO_STATUS = constant<StoreStatus>({
   connection: 'closed',
+  isLoading: false,
   offlineReason: null,
   pending: [],
   waiting: [],

@@ -187,6 +187,8 @@ export type Outcome<Result = unknown> =
 export interface StoreStatus<Known extends Operations = AnyOperations> {
   /** `unauthorized`: the store has no valid token, and keeps asking for one. */
   readonly connection: 'connected' | 'offline' | 'unauthorized' | 'closed';
+  /** The store is connected, and a subscribed query still awaits its current answer or its rows. Say "up to date" only without it. */
+  readonly isLoading?: boolean;
   /** Why the latest attempt to connect has failed, for a developer. Null while connected. */
   readonly offlineReason: string | null;
   /** The updates that wait or are being sent, oldest first. */

@@ -103,6 +103,15 @@ export class Watch {
     return cached.position !== arriving.after && cached.digest === arriving.digest;
   }
 
+  /** Whether the current connection has given neither an answer nor a lasting error. */
+  get isLoading(): boolean {
+    return !this.isLive && (this.error === null || this.error.retriable);
+  }
+
+  get isOfScope(): boolean {
+    return this.#scope !== undefined;
+  }
+
   /** Whether the query has had an answer or a lasting error. */
   get hasEnded(): boolean {
     return this.#reply !== null && this.#reply.error?.retriable !== true;

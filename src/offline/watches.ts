@@ -25,6 +25,11 @@ export class Watches {
     return this.#watched.get(key)?.watch;
   }
 
+  /** Omits the watches of scopes, some of which only check stored rows. */
+  get isLoading(): boolean {
+    return [...this.#watched.values()].some(({ watch }) => !watch.isOfScope && watch.isLoading);
+  }
+
   /** Returns the function that ends the subscription. */
   subscribe(query: WatchedQuery, complete?: Completion): () => void {
     if (this.#isClosed) return () => {};

@@ -1,8 +1,7 @@
-import { useOpenList } from './lists.tsx';
 import { NicknameRefusal } from './nickname.tsx';
 import { Refusals } from './refusals.tsx';
 import { RefusedPhotos, useRefusedFiles } from './refused-photos.tsx';
-import { useQuery, useStatus } from './store.ts';
+import { useStatus } from './store.ts';
 
 export const changes = (count: number) => (count === 1 ? '1 change' : `${count} changes`);
 
@@ -10,16 +9,6 @@ export const changes = (count: number) => (count === 1 ? '1 change' : `${count} 
 export function useUnsent() {
   const { pending, files } = useStatus();
   return pending.length + (files?.unsent.length ?? 0) - useRefusedFiles().length;
-}
-
-/** A connection opens before the rows arrive, which takes a while over a slow link. */
-function useIsLoading() {
-  const shown = [
-    useQuery('myLists'),
-    useQuery('list', { list: useOpenList() }),
-    useQuery('people'),
-  ];
-  return shown.some(({ guarantee, error }) => !error && (guarantee ?? 'cached') === 'cached');
 }
 
 function stateOf(
@@ -42,9 +31,8 @@ function stateOf(
 
 /** Stays at the top of the screen, however long the list is. */
 export function Status() {
-  const { connection, error } = useStatus();
+  const { connection, error, isLoading = false } = useStatus();
   const unsent = useUnsent();
-  const isLoading = useIsLoading();
   const isAboutPhoto = useRefusedFiles().some((file) => file.error === error);
   return (
     <header>
