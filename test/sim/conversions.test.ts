@@ -15,14 +15,23 @@ describe('the test of conversions', function () {
       expect(violations, plan).to.deep.equal([]);
     });
 
-  async function violationsWith(plant: (recording: Service['recording']) => object) {
+  it('passes a seed with early pages and offline upserts', async () => {
+    const { violations, outcomes } = await playConversions({ seed: 4, devices: true });
+    expect(violations).to.deep.equal([]);
+    expect(outcomes).to.include('seeds with an edit that has followed an upsert');
+  });
+
+  async function violationsWith(
+    plant: (recording: Service['recording']) => object,
+    devices = false,
+  ) {
     const serviceOf = (version: number): Service => {
       const service = paymentsService(version);
       return { ...service, recording: { ...service.recording, ...plant(service.recording) } };
     };
     const found: string[] = [];
     for (let seed = 1; seed <= 6 && found.length === 0; seed++)
-      found.push(...(await playConversions({ seed, serviceOf })).violations);
+      found.push(...(await playConversions({ seed, serviceOf, devices })).violations);
     return found.join('\n');
   }
 
@@ -34,6 +43,17 @@ describe('the test of conversions', function () {
       return { replay: skipping };
     });
     expect(found).to.match(/^(?:WRONG|MISREAD)/m);
+  });
+
+  it('finds an upsert that reports the offered row as created', async () => {
+    const found = await violationsWith(({ decide }) => {
+      const misreporting: typeof decide = (...call) => {
+        const decision = decide(...call);
+        return typeof decision === 'string' ? decision.replace(/>%5B[^ "]*/g, '') : decision;
+      };
+      return { decide: misreporting };
+    }, true);
+    expect(found).to.match(/^STRAY/m);
   });
 
   it('finds a put that resets a column of a later build', async () => {

@@ -19,6 +19,7 @@ const FLAGS = {
     '--conversions',
     'convert a column twice instead, with a device and a restore',
   ),
+  devices: toggle('--devices', 'like --conversions, with early pages and offline upserts'),
   chain: toggle('--chain', 'let shops sell through a conversion and a refill instead'),
   sharing: toggle('--sharing', 'let devices hold shared documents, while their scope changes'),
   jobs: toggle('--jobs', 'run jobs through kills, releases and a restore instead'),
@@ -37,6 +38,7 @@ async function run({
   seeds,
   forced,
   conversions,
+  devices,
   chain,
   sharing,
   jobs,
@@ -47,7 +49,7 @@ async function run({
   for (let seed = first; seed < first + seeds; seed++) {
     const other = jobs ? playJobs : conversions ? playConversions : playReleases;
     const play = sharing ? playSharing : chain ? playChain : other;
-    const report = await play({ seed, forced, trace });
+    const report = await play({ seed, forced, devices, trace });
     const { plan, violations, refusals } = report;
     for (const outcome of report.outcomes) counts.set(outcome, (counts.get(outcome) ?? 0) + 1);
     if (trace)

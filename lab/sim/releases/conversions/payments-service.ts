@@ -24,6 +24,8 @@ export interface Payment {
   readonly note?: string;
 }
 
+export type GuestTab = { readonly id: string; readonly guest: string };
+
 /** The stored unit is the euro, then the cent, and then a tenth of a cent. */
 const unitOf = (version: number) => ({
   column: version < LAST_VERSION ? 'amount' : 'mills',
@@ -44,6 +46,11 @@ export function paymentsService(version: number): Service {
   const amount = (perEuro === 1 ? z.number() : z.int()).default(stored(USUAL_CENTS));
   const [id, note] = [z.string(), z.string().default('')];
   const change = z.object({ id, cents: z.int() });
+  const opening = {
+    ordering: 'forced',
+    predict: true,
+    args: z.object({ guest: z.string() }),
+  } as const;
   return defineService({
     ...{ name: 'payments', version },
     migrations: Object.fromEntries(
@@ -57,10 +64,42 @@ export function paymentsService(version: number): Service {
           z.ZodOptional
         >,
       },
+      tabs: { key: { id }, columns: { guest: z.string() }, indexes: [['guest']] },
+      orders: { key: { tab: id, id } },
     },
-    scopes: { all: { by: [], tables: ['payments'], queries: ['list'], allow: () => true } },
-    queries: { list: { args: z.object({}), run: (db) => paymentsIn(db, version) } },
+    scopes: {
+      all: { by: [], tables: ['payments'], queries: ['list'], allow: () => true },
+      // The payments make a page translate this scope too.
+      floor: {
+        by: [],
+        tables: ['payments', 'tabs', 'orders'],
+        queries: ['tabs'],
+        allow: () => true,
+      },
+    },
+    queries: {
+      list: { args: z.object({}), run: (db) => paymentsIn(db, version) },
+      tabs: {
+        args: z.object({}),
+        run: (db) => db.all<GuestTab>('SELECT id, guest FROM tabs ORDER BY id'),
+      },
+    },
     updates: {
+      upsertTab: {
+        ...opening,
+        apply: (db, { guest }, { id }) => db.upsert('tabs', { id, guest }, { by: ['guest'] }),
+      },
+      findOrOpenTab: {
+        ...opening,
+        apply(db, { guest }, { id }) {
+          if (!db.get('SELECT 1 FROM tabs WHERE guest = ?', [guest])) db.put('tabs', { id, guest });
+        },
+      },
+      order: {
+        ordering: 'causal',
+        args: z.object({ tab: id }),
+        apply: (db, { tab }, { id }) => db.put('orders', { tab, id }),
+      },
       pay: {
         ordering: 'causal',
         args: z.object({ id, cents: z.int().optional() }),

@@ -6,6 +6,7 @@ import type { Service } from '../../../../src/engine/service/define.js';
 import { openSqlDatabase } from '../../../../src/engine/sqlite/sql-database.js';
 import { loadSqlJsModule } from '../../../../src/engine/sqlite/sql-js-module.js';
 import { MemoryDisk } from '../../../../src/platform/journal/memory-journal.js';
+import type { Database } from '../../../../src/platform/ports/database.js';
 import { between } from '../../../faults/partitions.js';
 import { converge } from '../../checks/liveness.js';
 import { WORLD_COMPONENTS } from '../../components.js';
@@ -16,12 +17,15 @@ import { World } from '../../world.js';
 import type { ReleasesReport } from '../play-releases.js';
 import { AccountBook } from './account-book.js';
 import { Counters } from './counters.js';
-import { LAST_VERSION, paymentsIn, paymentsService } from './payments-service.js';
+import { LAST_VERSION, NOTE_VERSION, paymentsIn, paymentsService } from './payments-service.js';
 import { PocketTill } from './pocket-till.js';
 import { whenRight } from './wait-for.js';
+import { Waiters } from './waiters.js';
 
 export interface ConversionsOptions {
   readonly seed: number;
+  /** Adds devices that upsert the same rows, and pages that ship before their cluster. */
+  readonly devices?: boolean;
   /** Lets a test plant a fault. */
   readonly serviceOf?: typeof paymentsService;
   readonly trace?: boolean;
@@ -41,13 +45,14 @@ class Play {
   readonly #book = new AccountBook();
   readonly #counters: Counters;
   readonly #pocket: PocketTill;
+  readonly #waiters: Waiters | undefined;
   readonly #violations: string[] = [];
   readonly #reached = new Set<string>();
   #backup: { readonly state: Backup; readonly book: AccountBook } | null = null;
   #isBranchCut = false;
 
   constructor(
-    { seed, serviceOf = paymentsService, trace = false }: ConversionsOptions,
+    { seed, devices = false, serviceOf = paymentsService, trace = false }: ConversionsOptions,
     sqlite: Awaited<ReturnType<typeof loadSqlJsModule>>,
   ) {
     this.#services = Array.from({ length: LAST_VERSION }, (_, at) => serviceOf(at + 1));
@@ -64,6 +69,7 @@ class Play {
     this.#random = this.#world.random.child('conversions');
     this.#counters = new Counters(this.#world, this.#book);
     this.#pocket = new PocketTill(this.#world, this.#book, sqlite);
+    this.#waiters = devices ? new Waiters(this.#world, sqlite) : undefined;
   }
 
   #serviceOf(version: number): Service {
@@ -81,14 +87,23 @@ class Play {
     } catch (error) {
       this.#violations.push(`STOPPED: ${thrownText(error)}`);
     }
-    await world.until(this.#pocket.close());
+    await world.until(Promise.all([this.#pocket.close(), this.#waiters?.close()]));
     await world.close();
-    const found = [this.#counters.violations, this.#pocket.violations, this.#violations].flat();
+    const found = [
+      this.#counters.violations,
+      this.#pocket.violations,
+      this.#waiters?.violations ?? [],
+      this.#violations,
+    ].flat();
     return {
       plan: `members: ${world.replicas.length}, versions: 1, ${versions.join(', ')}`,
       violations: [...new Set([...world.halted, ...found, ...world.brokenRules()])],
       refusals: [],
-      outcomes: [...this.#reached, ...this.#counters.reached].map((what) => `seeds with ${what}`),
+      outcomes: [
+        ...this.#reached,
+        ...this.#counters.reached,
+        ...(this.#waiters?.reached ?? []),
+      ].map((what) => `seeds with ${what}`),
       events: world.events,
       said: world.said,
     };
@@ -98,9 +113,11 @@ class Play {
     const [world, random] = [this.#world, this.#random];
     const backupBefore = random.pick(versions);
     await this.#pocket.load(this.#serviceOf(1));
+    await this.#waiters?.load(this.#serviceOf(1));
     await this.#trade();
     for (const version of versions) {
       if (version === backupBefore) await this.#backUp();
+      if (this.#waiters !== undefined) await this.#shipPages(this.#waiters, version);
       this.#cutBranch(random.chance(1, 2));
       for (const waiting = [...world.replicas]; waiting.length > 0;) {
         await this.#upgrade(
@@ -116,12 +133,24 @@ class Play {
     await this.#pocket.load(this.#serviceOf(LAST_VERSION));
   }
 
+  /** The devices that keep their pages meet the conversion at the cluster first. */
+  async #shipPages(waiters: Waiters, version: number): Promise<void> {
+    const service = this.#serviceOf(version);
+    const isEarly = this.#random.chance(1, 2);
+    await waiters.load(service, 2);
+    if (isEarly) await this.#pocket.loadEarly(service, this.#random.chance(1, 2));
+    if (version > NOTE_VERSION)
+      this.#reached.add(`a conversion that the ${isEarly ? 'page' : 'cluster'} has first`);
+    await this.#trade();
+  }
+
   async #trade(): Promise<void> {
     const random = this.#random;
     this.#pocket.isOffline = random.chance(1, 2);
     for (let round = 0; round < 3; round++) {
       this.#counters.fire();
       if (random.chance(1, 2)) await this.#pocket.sell(1 + random.below(9999), random.chance(1, 2));
+      await this.#waiters?.work();
       await this.#world.pause(50 + random.below(400));
     }
   }
@@ -175,12 +204,13 @@ class Play {
 
   async #judge(): Promise<void> {
     const world = this.#world;
-    await Promise.all([this.#counters.finish(), this.#pocket.deliver()]);
+    await Promise.all([this.#counters.finish(), this.#pocket.deliver(), this.#waiters?.deliver()]);
     const { problem } = await converge(world, world.replicas, { isWhole: true });
     if (problem !== null) throw new Error(problem);
     for (const site of world.sites) this.#violations.push(...this.#wrongAt(site, this.#book));
     if (new Set(world.sites.map((site) => site.stateHash())).size > 1)
       this.#violations.push('SPLIT: the sites have different states');
+    this.#waiters?.judge(world.replicas[0]?.database as Database);
     await this.#pocket.expectAllRows();
   }
 

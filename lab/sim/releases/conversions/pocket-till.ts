@@ -1,16 +1,12 @@
-/** A device that holds the payments, goes offline, and loads the pages of several versions. */
+/** A device that holds the payments, and sells without a network. */
 
-import { deviceOf } from '../../../../src/device/device-rows.js';
 import type { Service } from '../../../../src/engine/service/define.js';
-import type { loadSqlJsModule } from '../../../../src/engine/sqlite/sql-js-module.js';
-import type { QueryState, Store } from '../../../../src/offline/api.js';
-import { OfflineStore } from '../../../../src/offline/store.js';
-import { between } from '../../../faults/partitions.js';
-import { HostScheduler } from '../../hosts/host-scheduler.js';
-import { MemoryLogs } from '../../hosts/memory-logs.js';
+import type { SqlJs } from '../../../../src/engine/sqlite/sql-js.js';
+import type { QueryState } from '../../../../src/offline/api.js';
 import type { World } from '../../world.js';
 import type { AccountBook } from './account-book.js';
 import type { Payment } from './payments-service.js';
+import { Pocket } from './pocket.js';
 import { whenRight } from './wait-for.js';
 
 const NAME = 'pocket';
@@ -19,62 +15,37 @@ export class PocketTill {
   readonly violations: string[] = [];
   readonly #world: World;
   readonly #book: AccountBook;
-  readonly #sqlite: Awaited<ReturnType<typeof loadSqlJsModule>>;
-  readonly #logs = new MemoryLogs();
-  #store: Store | null = null;
+  readonly #pocket: Pocket;
   #shown: QueryState | null = null;
   #rows = 0;
-  #openings = 0;
-  #isOffline = false;
 
-  constructor(
-    world: World,
-    book: AccountBook,
-    sqlite: Awaited<ReturnType<typeof loadSqlJsModule>>,
-  ) {
+  constructor(world: World, book: AccountBook, sqlite: SqlJs) {
     this.#world = world;
     this.#book = book;
-    this.#sqlite = sqlite;
+    this.#pocket = new Pocket(world, NAME, sqlite);
   }
 
   async load(service: Service): Promise<void> {
-    const world = this.#world;
-    await this.#store?.close();
-    const components = {
-      scheduler: new HostScheduler(world.scheduler),
-      random: world.random.child(`${NAME} ${this.#openings++}`),
-      transport: world.network.transport(NAME),
-    };
-    const isMember = (site: string): boolean => world.replicas.some(({ name }) => name === site);
-    this.#store = await OfflineStore.open(
-      {
-        components,
-        addresses: world.allFrontends.flatMap(({ name, address }) =>
-          isMember(name) ? address : [],
-        ),
-      },
-      async (storage) => this.#logs.named(storage).open(),
-      { storage: NAME, user: NAME, device: deviceOf(service, async () => this.#sqlite) },
-      this.#logs.rows(),
-    );
-    this.#store.query('list', {}).subscribe((state) => {
+    await this.#pocket.load(service);
+    this.#pocket.store.query('list', {}).subscribe((state) => {
       this.#shown = state;
       const rows = (state.value ?? []) as Payment[];
       this.violations.push(...this.#book.misread(`the page of version ${service.version}`, rows));
     });
   }
 
+  /** Loads a page that all members still lack. It must show the stored rows, also without a network. */
+  async loadEarly(service: Service, isOffline: boolean): Promise<void> {
+    this.violations.push(...(await this.#pocket.fetch()));
+    this.isOffline = isOffline;
+    await this.load(service);
+    const blank = (): string[] =>
+      this.#shown?.value === undefined ? [`BLANK: the page of version ${service.version}`] : [];
+    this.violations.push(...(await whenRight(this.#world, blank)));
+  }
+
   set isOffline(isOffline: boolean) {
-    const { network, sites } = this.#world;
-    const links = between(
-      [NAME],
-      sites.map(({ name }) => name),
-    );
-    if (isOffline === this.#isOffline) return;
-    this.#isOffline = isOffline;
-    for (const [from, to] of links)
-      if (isOffline) network.cut(from, to, { breakAfterMs: 0 });
-      else network.mend(from, to);
+    this.#pocket.isOffline = isOffline;
   }
 
   /** Creates a row, or corrects the last one. Only this device writes its rows, so each queued update must count. */
@@ -82,17 +53,15 @@ export class PocketTill {
     const operation = isNew || this.#rows === 0 ? 'pay' : 'correct';
     const id = `${NAME}-${operation === 'pay' ? ++this.#rows : this.#rows}`;
     this.#book.begin(id, { cents });
-    await this.#store?.update(operation, { id, cents });
+    await this.#pocket.store.update(operation, { id, cents });
     this.#book.end(id, { cents }, true);
   }
 
   /** Goes online, and waits until the cluster has all updates. */
   async deliver(): Promise<void> {
-    const { status } = this.#store as Store;
-    this.isOffline = false;
-    const unsent = (): string[] => status.get().pending.map(({ id }) => `UNSENT: ${id}`);
-    this.violations.push(...(await whenRight(this.#world, unsent)));
-    for (const { message } of status.get().failed) this.violations.push(`FAILED EDIT: ${message}`);
+    this.violations.push(...(await this.#pocket.send()));
+    for (const { message } of this.#pocket.store.status.get().failed)
+      this.violations.push(`FAILED EDIT: ${message}`);
   }
 
   /** The page must have the cluster's version. */
@@ -102,7 +71,7 @@ export class PocketTill {
     this.violations.push(...(await whenRight(this.#world, wrong)));
   }
 
-  async close(): Promise<void> {
-    await this.#store?.close();
+  close(): Promise<void> {
+    return this.#pocket.close();
   }
 }
