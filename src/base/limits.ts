@@ -172,8 +172,6 @@ export const LIMITS = {
   doneBytes: 8 * 1024 * 1024,
   /** Writes that a predicted update reports to its device (rule N12). Beyond: the edit of a further numbered row fails. */
   reportedRows: 256,
-  /** Values of new rows that a predicted update reports (rule N12). Beyond: an edit that finds its row by a further value fails. */
-  reportedValues: 32,
   /** Runs of consecutive ids that a store keeps of earlier done updates. Beyond: a loss of the oldest is not reported. */
   doneRuns: 1000,
   /** Time for which replicas remember an idle store (rule A39). Beyond: its unanswered updates are unknown. */

@@ -154,11 +154,12 @@ export const BOOKMARKS = defineService({
     },
     sell: {
       ...predicted,
-      args: z.object({ ws, count: int.default(1) }),
+      args: z.object({ ws, count: int.default(1), isSilent: z.boolean().optional() }),
       apply(db, args, { user, id }) {
         const sql = 'SELECT coalesce(max(number), 0) + 1 AS next FROM receipts WHERE ws = ?';
         const number = db.get<{ next: number }>(sql, [args.ws])?.next ?? 1;
         db.put('receipts', { ws: args.ws, id, number, user });
+        return args.isSilent ? null : { number, count: 1 };
       },
     },
     cancel: {

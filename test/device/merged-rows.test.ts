@@ -200,6 +200,17 @@ describe('an edit that could reach the row of another user', function () {
   }
 
   it(
+    'is listed if no result confirms the number by which it finds its row',
+    withPhone(async (phone, _, rows) => {
+      await rows.update('sell');
+      await phone.call('sell', { isSilent: true });
+      await phone.call('cancel', { number: 1 });
+      expect(await phone.send()).to.deep.equal(['cancel']);
+      expect(phone.failed()[0]?.message).to.include('has not returned the value');
+    }),
+  );
+
+  it(
     'is listed although the last query of its row has ended minutes ago',
     withPhone(async (_, __, rows) => {
       const ann = await openCounter(rows, [], { logs: new MemoryLogs() });

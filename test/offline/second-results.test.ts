@@ -5,7 +5,7 @@ import { z } from 'zod';
 import type { MemoryDevice } from '../../lab/sim/hosts/memory-log.js';
 import { backUp } from '../../lab/sim/scenarios/restore.js';
 import type { SessionId } from '../../src/base/ids.js';
-import { defineService, defineUpdate, type MergedDatabase } from '../../src/index.js';
+import { defineService, defineUpdate } from '../../src/index.js';
 import type { Store } from '../../src/offline/api.js';
 import { readEntry, stateOf, summaryText } from '../../src/offline/log/format.js';
 import { emptyStore, type Entry, type StoreState } from '../../src/offline/log/state.js';
@@ -20,7 +20,7 @@ const issue = (ordering: 'causal' | 'forced') =>
     ordering: ordering as 'causal',
     args: z.object({ id: z.string() }),
     lookup: { found: z.object({ code: z.int() }), look: async () => ({ code: ++codes }) },
-    apply: (db, row) => (db as MergedDatabase<typeof tables>).put('tickets', row),
+    apply: () => {},
   });
 
 const service = defineService({

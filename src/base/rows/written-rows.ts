@@ -14,8 +14,6 @@ const CHANGED = '~';
 const OTHERS = '-';
 /** Stands for the rows beyond the limit. */
 const MORE = '+';
-/** Precedes the mark of a value in a new row. */
-const VALUE = '=';
 /** Stands between the mark of the row that an upsert has offered, and the key that it has found. */
 const FOUND = '>';
 
@@ -31,9 +29,6 @@ export interface WrittenRow {
 export const markOfRow = (table: string, key: readonly unknown[]): string =>
   digestOf(JSON.stringify([table, key])).slice(0, MARK_DIGITS);
 
-export const markOfValue = (table: string, column: string, value: unknown): string =>
-  VALUE + markOfRow(table, [column, value]);
-
 function wordsOf({ table, key, isCreated, offeredKey }: WrittenRow): string[] {
   const word = (isCreated ? '' : CHANGED) + markOfRow(table, key);
   if (offeredKey === undefined) return [word];
@@ -41,16 +36,11 @@ function wordsOf({ table, key, isCreated, offeredKey }: WrittenRow): string[] {
 }
 
 /** The text is empty only if the update has written nothing. */
-export function describeWritten(
-  rows: readonly WrittenRow[],
-  hasOthers: boolean,
-  valueMarks: readonly string[],
-): string {
+export function describeWritten(rows: readonly WrittenRow[], hasOthers: boolean): string {
   const words = rows
     .toSorted((one, other) => Number(other.isCreated) - Number(one.isCreated))
     .slice(0, LIMITS.reportedRows)
-    .flatMap(wordsOf)
-    .concat(valueMarks);
+    .flatMap(wordsOf);
   if (hasOthers) words.push(OTHERS);
   if (rows.length > LIMITS.reportedRows) words.push(MORE);
   return [...new Set(words)].join(' ');
@@ -66,9 +56,6 @@ export function writeOfRow(
   if (words.includes(CHANGED + mark)) return 'changed';
   return words.includes(MORE) ? undefined : 'none';
 }
-
-export const hasWrittenValue = (written: string, mark: string): boolean =>
-  written.split(' ').includes(mark);
 
 /** Returns the key of the row that an upsert has found in place of the row with this mark. */
 export function keyFoundFor(written: string, mark: string): readonly unknown[] | undefined {

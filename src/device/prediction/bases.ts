@@ -52,22 +52,21 @@ export function basesOfCall(
 }
 
 function storedFormOf(
-  { write, creator, isProvisional, needsKey, isEdited, foundBy }: RowBasis,
+  { write, creator, isProvisional, needsKey, isEdited, returned }: RowBasis,
   { marks }: LocalService,
   given: readonly unknown[],
 ): Basis {
-  const { table, key, values } = write;
+  const { table, key } = write;
   const last = key.at(-1);
   const uses = typeof last === 'string' ? given.filter((value) => value === last).length : 0;
   // Another argument may equal any text but an id by chance.
   const isNamed = last === creator ? uses > 0 : isEdited && uses === 1;
-  const valueMarks = foundBy.map((column) => marks.ofValue(table, column, values[column]));
   return {
     key: key as NewKey['key'],
     creator,
     ...(needsKey && { mark: marks.of(table, key) }),
-    ...(((needsKey && isProvisional) || valueMarks.length > 0) && { isProvisional: true }),
+    ...(((needsKey && isProvisional) || returned) && { isProvisional: true }),
     ...(needsKey && isNamed && { isNamed }),
-    ...(valueMarks.length > 0 && { valueMarks }),
+    ...(returned && { returned }),
   };
 }

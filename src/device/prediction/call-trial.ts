@@ -3,6 +3,8 @@
 import { valuesIn } from '../../base/json/same-values.js';
 import type { RowKey } from '../../engine/for-devices.js';
 import type { QueuedUpdate } from '../../offline/api.js';
+import type { NewKey } from '../../offline/log/state.js';
+import { placesOf, type ReturnedValue } from '../../offline/sending/returned-values.js';
 import { keyRiskOf } from './key-risk.js';
 import { computedIn, type PredictedRow } from './predicted-rows.js';
 import {
@@ -35,8 +37,8 @@ export interface RowBasis {
   readonly needsKey: boolean;
   /** The call writes the row, or a row below it. */
   readonly isEdited: boolean;
-  /** The computed columns by whose values the call finds the row. */
-  readonly foundBy: readonly string[];
+  /** Undefined unless the call finds the row by values that the cluster may compute otherwise. */
+  readonly returned: NewKey['returned'];
 }
 
 export class CallTrial {
@@ -91,9 +93,9 @@ export class CallTrial {
     }
     const bases = [...judged.values()].filter((basis) => basis !== null);
     // One update may give its id to several rows. A call that edits one of these means that row.
-    const isImplied = ({ creator, write, isEdited, foundBy }: RowBasis): boolean =>
+    const isImplied = ({ creator, write, isEdited, returned }: RowBasis): boolean =>
       !isEdited &&
-      foundBy.length === 0 &&
+      returned === undefined &&
       creator === write.key.at(-1) &&
       bases.some((other) => other.isEdited && other.write.key.at(-1) === creator);
     return bases.filter((basis) => !isImplied(basis));
@@ -106,8 +108,8 @@ export class CallTrial {
     const isWritten = this.writes?.some((each) => isAt(each, table, key)) ?? this.names(key);
     const isEdited =
       isWritten || (isPassed && this.writes?.some((each) => isBelow(each, write, rows)) === true);
-    const foundBy = this.#columnsThatFind(row, rows);
-    const isUsed = isEdited || foundBy.length > 0 || (isPassed && creator === dependsOn);
+    const returned = this.#valuesToVerify(row, rows);
+    const isUsed = isEdited || returned !== undefined || (isPassed && creator === dependsOn);
     const isText = typeof key.at(-1) === 'string' && key.at(-1) !== this.#user;
     if (!isUsed && !(isPassed && isText)) return null;
     const risk = (row.risk ??= keyRiskOf(row, this.#user, this.#shown));
@@ -115,11 +117,11 @@ export class CallTrial {
     if (!isUsed && !isProvisional && (key.at(-1) !== creator || rerun === undefined)) return null;
     // No other user's update writes such a key, and another device of this user means the same row by it.
     const isOwn = key.includes(creator) ? rerun === undefined : key.includes(this.#user);
-    if (isOwn && risk === 'none' && foundBy.length === 0) return null;
+    if (isOwn && risk === 'none' && returned === undefined) return null;
     if (!(isProvisional && isPassed) && this.#wouldCreate(row, rows, isPassed)) return null;
     const needsKey =
       rerun !== undefined && (isWritten ? !this.#follows(write, rows) : isProvisional && isPassed);
-    return { write, creator, isProvisional, needsKey, isEdited, foundBy };
+    return { write, creator, isProvisional, needsKey, isEdited, returned };
   }
 
   /** Whether the call would create the row if that were missing, and so needs no earlier update. */
@@ -146,6 +148,22 @@ export class CallTrial {
     return run?.writes.some((each) => isAt(each, table, movedKeyOf(key))) === true;
   }
 
+  /** A value that the result lacks counts only if a second run of the creating update computes another. */
+  #valuesToVerify(row: PredictedRow, rows: ShownRows): NewKey['returned'] {
+    const { write, rerun, result } = row;
+    const returned: ReturnedValue[] = [];
+    for (const column of this.#columnsThatFind(row, rows)) {
+      const value = write.values[column];
+      const places = placesOf(value, result);
+      const again = places.length === 0 && rerun ? tried(rows, rerun.runOn) : null;
+      const next =
+        again?.writes.filter((each) => each.table === write.table && creates(each)) ?? [];
+      if (next.length > 0 && next.every(({ values }) => values[column] !== value)) return [];
+      returned.push(...places);
+    }
+    return returned.length > 0 ? returned : undefined;
+  }
+
   /** Returns the computed columns whose values the call passes, and without which it misses the row. */
   #columnsThatFind(row: PredictedRow, rows: ShownRows): string[] {
     const { writes } = this;
@@ -158,8 +176,12 @@ export class CallTrial {
         [...each.key, ...Object.values(each.values)].includes(key.at(-1) as string),
       );
     const usesRow = [writesRow, namesRow].find((test) => test(writes)) ?? ((all) => all.length > 0);
+    const held = rows.group.schema.tables.get(table)?.columns.map(({ name }) => name) ?? [];
     return computedIn(row)
-      .filter(([, value]) => value !== this.#user && this.#given.has(value))
+      .filter(
+        ([column, value]) =>
+          held.includes(column) && value !== this.#user && this.#given.has(value),
+      )
       .filter(
         ([column, value]) =>
           !usesRow(triedWith(rows, run, row.write, column, otherThan(value))?.writes ?? []),

@@ -14,6 +14,8 @@ export interface PredictedRow {
   readonly rerun?: Rerun;
   /** All new rows of that update in this copy. */
   readonly siblings: Prediction;
+  /** What that update has returned on this device. */
+  readonly result?: unknown;
   /** Set by the first call that may rest on the row. */
   risk?: KeyRisk;
 }

@@ -4,7 +4,7 @@ import { assert } from '../../base/assert.js';
 import { show } from '../../base/text/phrases.js';
 import type { SqlValue } from '../../platform/ports/database.js';
 import { listOf } from './stored-layout.js';
-import type { Fields, MergedTable, RowKey } from './table.js';
+import type { Fields, MergedTable } from './table.js';
 import type { MergedWrite } from './write.js';
 
 type Select = (sql: string, params: readonly SqlValue[]) => SqlValue[][];
@@ -34,5 +34,5 @@ export function patchOfMatch(
   const others = table.columns.filter((column) => !compared.includes(column));
   const given = Object.fromEntries(others.map(({ name }) => [name, row[name]]));
   const changes = table.changesOf(given, 'parseRead');
-  return { method: 'patch', table, key: key as RowKey, changes, offeredKey };
+  return { method: 'patch', table, key, changes, offeredKey };
 }
