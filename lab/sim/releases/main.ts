@@ -47,7 +47,7 @@ async function run({
   const counts = new Map<string, number>();
   let failed = 0;
   for (let seed = first; seed < first + seeds; seed++) {
-    const other = jobs ? playJobs : conversions ? playConversions : playReleases;
+    const other = jobs ? playJobs : conversions || devices ? playConversions : playReleases;
     const play = sharing ? playSharing : chain ? playChain : other;
     const report = await play({ seed, forced, devices, trace });
     const { plan, violations, refusals } = report;
