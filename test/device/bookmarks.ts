@@ -35,6 +35,7 @@ export const BOOKMARKS = defineService({
       key: { ws, user: text, id },
       columns: { url: text, title: text.default(''), tag: text.default('') },
     },
+    stars: { key: { ws, user: text, id, star: int } },
     notes: { key: { ws, id }, columns: { about: text } },
     folders: { key: { ws, user: text, name: text }, columns: { colour: text.default('') } },
     boards: { key: { ws, name: text }, columns: { owner: text, colour: text.default('') } },
@@ -106,6 +107,11 @@ export const BOOKMARKS = defineService({
       ...causal,
       args: z.object({ ws, id }),
       apply: (db, key, { user }) => db.remove('marks', { ...key, user }),
+    },
+    star: {
+      ...causal,
+      args: z.object({ ws, id }),
+      apply: (db, key, { user }) => db.put('stars', { ...key, user, star: 1 }),
     },
     removeCall: {
       ...causal,

@@ -60,7 +60,8 @@ describe('an edit of a row that the cluster may find in place of creating it', f
       expect(await reloaded.send()).to.deep.equal(['remove']);
       await rows.agrees(reloaded.watch('marks'), 'marks');
       await reloaded.call('tag', { ids: [id], tag: 'late' });
-      expect(await reloaded.send()).to.deep.equal(['remove', 'tag']);
+      await reloaded.call('star', { id });
+      expect(await reloaded.send()).to.deep.equal(['remove', 'tag', 'star']);
     }),
   );
 });

@@ -5,7 +5,7 @@ import { z } from 'zod';
 import type { MemoryDevice } from '../../lab/sim/hosts/memory-log.js';
 import { backUp } from '../../lab/sim/scenarios/restore.js';
 import type { SessionId } from '../../src/base/ids.js';
-import { defineService, defineUpdate } from '../../src/index.js';
+import { defineService } from '../../src/index.js';
 import type { Store } from '../../src/offline/api.js';
 import { readEntry, stateOf, summaryText } from '../../src/offline/log/format.js';
 import { emptyStore, type Entry, type StoreState } from '../../src/offline/log/state.js';
@@ -15,21 +15,19 @@ import { DAY_MS, Scene } from './scene.js';
 const tables = { tickets: { key: { id: z.string() }, columns: { code: z.int() } } };
 let codes = 0;
 
-const issue = (ordering: 'causal' | 'forced') =>
-  defineUpdate({
-    ordering: ordering as 'causal',
-    args: z.object({ id: z.string() }),
-    lookup: { found: z.object({ code: z.int() }), look: async () => ({ code: ++codes }) },
-    apply: () => {},
-  });
+const issue = {
+  args: z.object({ id: z.string() }),
+  lookup: { found: z.object({ code: z.int() }), look: async () => ({ code: ++codes }) },
+  apply: () => {},
+};
 
 const service = defineService({
   name: 'tickets',
   tables,
   queries: {},
   updates: {
-    causal: issue('causal'),
-    forced: issue('forced'),
+    causal: { ...issue, ordering: 'causal' },
+    forced: { ...issue, ordering: 'forced' },
     sell: {
       ordering: 'forced',
       args: z.object({}),

@@ -57,6 +57,11 @@ export function writeOfRow(
   return words.includes(MORE) ? undefined : 'none';
 }
 
+export const hasNewRow = (written: string): boolean =>
+  written
+    .split(' ')
+    .some((word) => word !== OTHERS && !word.startsWith(CHANGED) && !word.includes(FOUND));
+
 /** Returns the key of the row that an upsert has found in place of the row with this mark. */
 export function keyFoundFor(written: string, mark: string): readonly unknown[] | undefined {
   const start = mark + FOUND;

@@ -40,10 +40,12 @@ export function basesOfCall(
   });
   const given = valuesIn(call.args);
   const rows = trial.rowBases(dependsOn).map((basis) => storedFormOf(basis, service, given));
-  const marks = new Set(rows.map(({ mark }) => mark));
+  const known = new Set(rows.flatMap(({ mark, creator }) => [mark, creator]));
   const unshown = byIds
-    .filter(({ mark }) => !marks.has(mark) && marks.add(mark))
-    .map((basis) => (given.includes(basis.creator) ? { ...basis, isNamed: true as const } : basis));
+    .filter(({ creator, mark = creator }) => !known.has(mark) && known.add(mark))
+    .map((basis) =>
+      basis.mark && given.includes(basis.creator) ? { ...basis, isNamed: true as const } : basis,
+    );
   return [...scopes, ...rows, ...unshown]
     .sort((one, other) => numberIn(one.creator) - numberIn(other.creator))
     .map((basis) =>

@@ -57,10 +57,11 @@ export function basesByIds(
     const isWhole = key.length === write.key.length && write.method !== 'removeAll';
     const tables = service.heldTables.filter((table) => !isWhole || table === write.table);
     const isUnknownEdit = isWhole && !creates(write) && tables.length > 0 && !isKnown(write);
-    return tables
+    const bases = tables
       .map((table) => service.marks.of(table, key))
       .filter((mark) => isUnknownEdit || keyFoundFor(written, mark) !== undefined)
       .map((mark) => ({ key, creator: update.id, mark }));
+    return isWhole || bases.length > 0 ? bases : [{ key, creator: update.id, needsNewRow: true }];
   }
 
   const parents = writes.flatMap(({ parents = [] }) => parents);
