@@ -232,7 +232,8 @@ describe('an update on a device', function () {
       isClosed = true;
       await send();
       const { failed } = store.status.get();
-      expect(failed.slice(2).map(({ outcome, args }) => [outcome, args])).to.deep.equal(
+      const listed = failed.filter(({ operation }) => operation === 'write');
+      expect(listed.map(({ outcome, args }) => [outcome, args])).to.deep.equal(
         edits.map((edit) => ['refused', { ws: 'w', ...edit }]),
       );
       isClosed = false;
