@@ -12,7 +12,7 @@ export function visitUnknownGroup(device: Device, name: string): Visit {
   const { watches, storage } = device;
   const parts = partNamesIn(name);
   const key = keyOf(ROWS.name, { checked: name }, undefined);
-  const args = { scopes: parts.map(scopeNameOf), layouts: {} };
+  const args = { scopes: parts.map(scopeNameOf), layouts: {}, takesWholeKeys: true };
   const query = { key, operation: ROWS.name, args, version: undefined, isKept: undefined };
   let isServed = false;
   const unsubscribe = watches.subscribe(query, async ({ value, requestId }) => {

@@ -68,13 +68,26 @@ describe('selected rows', function () {
       expect((await rows.answered(next.watch('all', ANN))).value).to.have.length(1);
     }));
 
+  it('stay stored beside a page that lacks their scope', () =>
+    RowScene.playIn({ service }, async (rows) => {
+      await rows.update('write', { ws: undefined, writes: [doc(1, 'ann', 'Kept')] });
+      const first = await rows.open();
+      await rows.answered(first.watch('all', ANN));
+      await first.store.close();
+      const other = { by: [], tables: ['shares'], queries: [], allow: () => true };
+      await rows.open({
+        service: defineService({ ...inputOfService(service), scopes: { other } }),
+      });
+      await rows.scene.world.pause(10_000);
+      expect(rows.holds('Kept')).to.equal(true);
+    }));
+
   it('show no default for a column that an earlier version has left out', () => {
     const layoutOf = (version: number, columns: string): ScopeLayout => {
       const tables = [`SELECT ${columns} FROM docs WHERE owner = :user`];
       const scopes = { mine: { by: ['user'], tables, queries: [], allow: () => true } };
       const input = inputOfService(sharingService(defineService, version));
-      return defineService({ ...input, scopes } as typeof input).scopes?.byName.get('mine')
-        ?.layout as ScopeLayout;
+      return defineService({ ...input, scopes }).scopes?.byName.get('mine')?.layout as ScopeLayout;
     };
     expect(gapsIn(layoutOf(2, '*'), layoutOf(1, 'id, owner, title, due'))).to.deep.equal([
       { table: 'docs', column: 'price', cause: 'missing' },

@@ -233,6 +233,7 @@ describe('a scope with statements', () => {
 
   it('tells an empty list of scopes from a forgotten scope, and takes a long list', async () => {
     const count: Query = {
+      about: '',
       args: z.object({
         users: z.array(z.string()),
         labels: z.array(z.string()).default([]),
@@ -260,6 +261,7 @@ describe('a scope with statements', () => {
 
   it("shares no watch's run between users whose `needs` differ", async () => {
     const own: Query = {
+      about: '',
       args: z.object({}),
       needs: (_args, { user }) => [{ mine: { user } }],
       run: (db) => db.all('SELECT doc FROM shares'),
