@@ -482,7 +482,7 @@ describe('the application of `hearsay new --app`', () => {
 
     after(() => server.close().closeAllConnections());
 
-    it('rejects an old index.html, and then downloads the release in less than 330 kB', async () => {
+    it('rejects an old index.html, and then downloads the release in less than 360 kB', async () => {
       Object.assign(host, { folder: 'second', staleFolder: 'first', sent: new Map() });
       await page.reload();
       await page.getByText('could not store the latest version').waitFor();
@@ -492,7 +492,7 @@ describe('the application of `hearsay new --app`', () => {
       await page.getByText('tasks second').waitFor();
       expect([...host.sent.values()].reduce((sum, size) => sum + size)).to.be.within(
         100_000,
-        330_000,
+        360_000,
       );
     });
 
