@@ -52,6 +52,7 @@ export const BOOKMARKS = defineService({
   queries: {
     marks: all('marks', 'url'),
     notes: all('notes', 'about'),
+    stars: all('stars', 'id'),
     folders: all('folders', 'name'),
     boards: all('boards', 'name'),
     receipts: all('receipts', 'number'),

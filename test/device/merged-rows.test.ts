@@ -140,6 +140,19 @@ describe('an upsert', function () {
     }),
   );
 
+  it(
+    'takes a child along that a page adds before any query is open',
+    withPhone(async (phone, laptop, rows) => {
+      const real = await laptop('upsert', { url: 'tea' });
+      const id = await phone.call('upsert', { url: 'tea' });
+      phone.tab.crash();
+      const reloaded = await openCounter(rows, [], { isOffline: true });
+      await reloaded.call('star', { id });
+      expect(await reloaded.send()).to.deep.equal([]);
+      expect(await columnOf(rows, 'stars', 'id')).to.deep.equal([real]);
+    }),
+  );
+
   it('finds another row after a restore, and so does the retry of its edit', async () => {
     const logs = new MemoryLogs();
     let restored = {};

@@ -43,9 +43,7 @@ export function basesOfCall(
   const known = new Set(rows.flatMap(({ mark, creator }) => [mark, creator]));
   const unshown = byIds
     .filter(({ creator, mark = creator }) => !known.has(mark) && known.add(mark))
-    .map((basis) =>
-      basis.mark && given.includes(basis.creator) ? { ...basis, isNamed: true as const } : basis,
-    );
+    .map((basis) => (given.includes(basis.creator) ? { ...basis, isNamed: true as const } : basis));
   return [...scopes, ...rows, ...unshown]
     .sort((one, other) => numberIn(one.creator) - numberIn(other.creator))
     .map((basis) =>

@@ -54,14 +54,17 @@ export function basesByIds(
     const { update, written = '' } = updateWithId(state, write.key[at]) ?? {};
     if (update === undefined || recordingOf(update).rerun === undefined) return [];
     const key = write.key.slice(0, at + 1) as NewKey['key'];
-    const isWhole = key.length === write.key.length && write.method !== 'removeAll';
-    const tables = service.heldTables.filter((table) => !isWhole || table === write.table);
-    const isUnknownEdit = isWhole && !creates(write) && tables.length > 0 && !isKnown(write);
-    const bases = tables
-      .map((table) => service.marks.of(table, key))
-      .filter((mark) => isUnknownEdit || keyFoundFor(written, mark) !== undefined)
-      .map((mark) => ({ key, creator: update.id, mark }));
-    return isWhole || bases.length > 0 ? bases : [{ key, creator: update.id, needsNewRow: true }];
+    const creator = update.id;
+    const tables = service.heldTablesWithKeyOf(key.length);
+    if (key.length < write.key.length || write.method === 'removeAll') {
+      const parentMarks = tables.map((table) => service.marks.of(table, key));
+      return parentMarks.length === 0 ? [] : [{ key, creator, parentMarks }];
+    }
+    const mark = service.marks.of(write.table, key);
+    const isUnknownEdit = !creates(write) && tables.includes(write.table) && !isKnown(write);
+    return isUnknownEdit || keyFoundFor(written, mark) !== undefined
+      ? [{ key, creator, mark }]
+      : [];
   }
 
   const parents = writes.flatMap(({ parents = [] }) => parents);

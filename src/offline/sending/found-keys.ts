@@ -13,12 +13,21 @@ function replaced(value: unknown, replacements: ReadonlyMap<unknown, unknown>): 
   );
 }
 
+export const keyFoundIn = (
+  written: string,
+  { mark, parentMarks = [] }: NewKey,
+): readonly unknown[] | undefined =>
+  (mark === undefined ? parentMarks : [mark])
+    .map((each) => keyFoundFor(written, each))
+    .find(Boolean);
+
 /** Returns the same object if no upsert has found another row. */
 export function withFoundKeys({ done }: StoreState, pending: Pending, args: Arguments): Arguments {
   const replacements = new Map<unknown, unknown>();
-  for (const { key, creator, mark = '', isNamed } of basesOf(pending)) {
+  for (const basis of basesOf(pending)) {
+    const { key, creator, isNamed } = basis;
     const written = isNamed && done.findLast(({ update }) => update.id === creator)?.written;
-    const found = written && keyFoundFor(written, mark);
+    const found = written && keyFoundIn(written, basis);
     if (found) replacements.set(key.at(-1), found.at(-1));
   }
   return replacements.size === 0 ? args : (replaced(args, replacements) as Arguments);
