@@ -193,6 +193,57 @@ describe('scheduled work', function () {
     });
   });
 
+  it("runs what a shop's own update and a logged call have scheduled", async () => {
+    const args = z.object({ shop: z.string() });
+    const service = defineService({
+      name: 'shops',
+      tables: {
+        sales: { ordering: 'forced', home: 'shop', key: args.shape },
+        reports: { key: args.shape },
+      },
+      queries: {
+        reports: {
+          args: z.object({}),
+          run: (db) => db.all('SELECT shop FROM reports ORDER BY shop'),
+        },
+      },
+      updates: {
+        sell: {
+          ordering: 'forced',
+          home: 'shop',
+          args,
+          apply(db, sale) {
+            db.put('sales', sale);
+            db.schedule('report', sale, { key: sale.shop });
+          },
+        },
+        call: {
+          ordering: 'causal',
+          logs: 'call',
+          args,
+          apply: (db, sale) => db.schedule('report', sale, { key: sale.shop }),
+        },
+        report: {
+          internal: true,
+          ordering: 'forced',
+          args,
+          apply: (db, sale) => db.put('reports', sale),
+        },
+      },
+    });
+    world = await startWorld({ service, replicas: 1, frontends: 1, branches: 1 });
+    await world.run(5000);
+    const till = await world.client(['br-1'], { user: 'ann' });
+    await world.until(till.update('sell', { shop: 'br-1' }));
+    await world.until(till.update('call', { shop: 'web' }));
+    await world.run(5000);
+    expect((await world.until(till.query('reports'))).value).to.deep.equal([
+      { shop: 'br-1' },
+      { shop: 'web' },
+    ]);
+    await world.close();
+  });
+
   it('runs a daily cron once on each day of a clock change', () => {
     const runs = (from: string): string[] => {
       let atMs = Date.parse(from);
