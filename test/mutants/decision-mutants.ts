@@ -1,5 +1,6 @@
 /** Bugs in what makes forced updates and imports cheap (rules N6, N20, N21, B15). */
 
+import type * as recentWrites from '../../src/engine/merged/recent-writes.js';
 import type * as write from '../../src/engine/merged/write.js';
 import type * as shape from '../../src/engine/recorded/shape.js';
 import type * as execute from '../../src/replica/order/execute.js';
@@ -127,6 +128,22 @@ export const DECISION_MUTANTS: readonly Mutant[] = [
       }),
     ],
     seed: 2,
+  },
+  {
+    id: 'bulk-puts-ignore-later-writes',
+    rule: 'A48',
+    about: 'puts that merge in bulk overwrite the later writes of their rows',
+    wrappers: [
+      wrap<typeof recentWrites>('src/engine/merged/recent-writes.ts', {
+        noteOnlyPuts:
+          (real) =>
+          (...call) => (real(...call), true),
+      }),
+    ],
+    test: {
+      file: 'test/engine/merged/deferred-puts.test.ts',
+      title: 'meet earlier and later writes',
+    },
   },
   {
     id: 'group-loses-last-entry',

@@ -178,6 +178,44 @@ export class RecentWrites {
   }
 }
 
+/** Each statement for one number of rows. */
+const bulkStatements: { readonly needsMerge: string; readonly insert: string }[] = [];
+
+function bulkStatementsOf(rows: number): (typeof bulkStatements)[number] {
+  const list = (each: (row: string, stamp: string) => string): string =>
+    Array.from({ length: rows }, (_, at) => each(`?${2 * at + 2}`, `?${2 * at + 3}`)).join(', ');
+  return {
+    needsMerge: `SELECT 1 FROM (VALUES ${list((row, stamp) => `(${row}, ${stamp})`)}) AS put
+      CROSS JOIN ${RECENT_WRITES} ON table_name = ?1 AND row_key = put.column1
+      WHERE stamp > iif(stamp_key = '' OR kind IN ('patch', 'remove', '${PREFIX_TOMBSTONE}'), put.column2, '')`,
+    insert: `INSERT OR REPLACE INTO ${RECENT_WRITES}
+      VALUES ${list((row, stamp) => `(?1, ${row}, 'put', '', '', ${stamp})`)}`,
+  };
+}
+
+/** Like `advanceOnlyPut` for different rows of a table. Notes nothing if one of the puts needs merging. */
+export function noteOnlyPuts(
+  db: Database,
+  table: { readonly writesName: string; readonly prefixLengths: readonly number[] },
+  puts: readonly {
+    readonly key: readonly SqlValue[];
+    readonly rowKey: string;
+    readonly stamp: string;
+  }[],
+): boolean {
+  const { needsMerge, insert } = (bulkStatements[puts.length] ??= bulkStatementsOf(puts.length));
+  const params = [table.writesName];
+  for (const { rowKey, stamp } of puts) params.push(rowKey, stamp);
+  if (db.get(needsMerge, params) !== undefined) return false;
+  for (const length of table.prefixLengths) {
+    const prefixes = [table.writesName];
+    for (const { key, stamp } of puts) prefixes.push(JSON.stringify(key.slice(0, length)), stamp);
+    if (db.get(needsMerge, prefixes) !== undefined) return false;
+  }
+  db.run(insert, params);
+  return true;
+}
+
 const UNDER_PREFIX = `FROM ${RECENT_WRITES} WHERE table_name = +? AND row_key >= +? AND row_key < +?`;
 const DELETE_UNDER_PREFIX = `DELETE ${UNDER_PREFIX} AND stamp < ?`;
 const SURVIVORS = `SELECT row_key AS key, max(kind = 'put') AS isPut, max(kind = 'create') AS isCreated
