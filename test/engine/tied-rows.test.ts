@@ -131,7 +131,8 @@ describe('a local query that selects among tied rows', () => {
     const ran = mock.method(db, 'all');
     for (const sql of UNTIED.slice(1)) {
       ask('all', sql);
-      expect(ran.mock.calls.at(-1)?.arguments[0]).to.equal(sql);
+      // The scope's common tables precede the statement.
+      expect(ran.mock.calls.at(-1)?.arguments[0].slice(-sql.length)).to.equal(sql);
     }
   });
 
