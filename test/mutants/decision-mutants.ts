@@ -135,9 +135,21 @@ export const DECISION_MUTANTS: readonly Mutant[] = [
     about: 'puts that merge in bulk overwrite the later writes of their rows',
     wrappers: [
       wrap<typeof recentWrites>('src/engine/merged/recent-writes.ts', {
-        noteOnlyPuts:
-          (real) =>
-          (...call) => (real(...call), true),
+        needNoMerge: () => () => true,
+      }),
+    ],
+    test: {
+      file: 'test/engine/merged/deferred-puts.test.ts',
+      title: 'meet earlier and later writes',
+    },
+  },
+  {
+    id: 'bulk-puts-stay-unnoted',
+    rule: 'A48',
+    about: 'puts that merge in bulk never enter the recent writes',
+    wrappers: [
+      wrap<typeof recentWrites>('src/engine/merged/recent-writes.ts', {
+        noteOnlyPuts: () => () => {},
       }),
     ],
     test: {

@@ -178,42 +178,59 @@ export class RecentWrites {
   }
 }
 
-/** Each statement for one number of rows. */
-const bulkStatements: { readonly needsMerge: string; readonly insert: string }[] = [];
+/** A put to a row without counters. */
+export interface OnlyPut {
+  /** The row's key as JSON. */
+  readonly rowKey: string;
+  readonly stamp: string;
+}
 
-function bulkStatementsOf(rows: number): (typeof bulkStatements)[number] {
-  const list = (each: (row: string, stamp: string) => string): string =>
-    Array.from({ length: rows }, (_, at) => each(`?${2 * at + 2}`, `?${2 * at + 3}`)).join(', ');
-  return {
-    needsMerge: `SELECT 1 FROM (VALUES ${list((row, stamp) => `(${row}, ${stamp})`)}) AS put
-      CROSS JOIN ${RECENT_WRITES} ON table_name = ?1 AND row_key = put.column1
-      WHERE stamp > iif(stamp_key = '' OR kind IN ('patch', 'remove', '${PREFIX_TOMBSTONE}'), put.column2, '')`,
-    insert: `INSERT OR REPLACE INTO ${RECENT_WRITES}
-      VALUES ${list((row, stamp) => `(?1, ${row}, 'put', '', '', ${stamp})`)}`,
+type ListOfValues = (each: (row: string, stamp: string) => string) => string;
+
+/** Returns a statement on a table's name, and on the key and the stamp of each put. */
+function forPuts(
+  textOf: (values: ListOfValues) => string,
+): (table: string, puts: readonly OnlyPut[]) => [sql: string, params: string[]] {
+  const byCount: string[] = [];
+  return (table, puts) => {
+    const params = [table];
+    for (const { rowKey, stamp } of puts) params.push(rowKey, stamp);
+    byCount[puts.length] ??= textOf((each) =>
+      puts.map((_, at) => each(`?${2 * at + 2}`, `?${2 * at + 3}`)).join(', '),
+    );
+    return [byCount[puts.length] as string, params];
   };
 }
 
-/** Like `advanceOnlyPut` for different rows of a table. Notes nothing if one of the puts needs merging. */
-export function noteOnlyPuts(
+const findLater = forPuts(
+  (values) => `SELECT 1 FROM (VALUES ${values((row, stamp) => `(${row}, ${stamp})`)}) AS put
+    CROSS JOIN ${RECENT_WRITES} ON table_name = ?1 AND row_key = put.column1
+    WHERE stamp > iif(stamp_key = '' OR kind IN ('patch', 'remove', '${PREFIX_TOMBSTONE}'), put.column2, '')`,
+);
+
+const replacePuts = forPuts(
+  (values) => `INSERT OR REPLACE INTO ${RECENT_WRITES}
+    VALUES ${values((row, stamp) => `(?1, ${row}, 'put', '', '', ${stamp})`)}`,
+);
+
+/** Whether `advanceOnlyPut` would succeed for each of these puts. It writes nothing. */
+export function needNoMerge(
   db: Database,
-  table: { readonly writesName: string; readonly prefixLengths: readonly number[] },
-  puts: readonly {
-    readonly key: readonly SqlValue[];
-    readonly rowKey: string;
-    readonly stamp: string;
-  }[],
+  {
+    writesName,
+    prefixLengths,
+  }: { readonly writesName: string; readonly prefixLengths: readonly number[] },
+  puts: readonly (OnlyPut & { readonly key: readonly SqlValue[] })[],
 ): boolean {
-  const { needsMerge, insert } = (bulkStatements[puts.length] ??= bulkStatementsOf(puts.length));
-  const params = [table.writesName];
-  for (const { rowKey, stamp } of puts) params.push(rowKey, stamp);
-  if (db.get(needsMerge, params) !== undefined) return false;
-  for (const length of table.prefixLengths) {
-    const prefixes = [table.writesName];
-    for (const { key, stamp } of puts) prefixes.push(JSON.stringify(key.slice(0, length)), stamp);
-    if (db.get(needsMerge, prefixes) !== undefined) return false;
-  }
-  db.run(insert, params);
-  return true;
+  const prefixes = prefixLengths.map((length) =>
+    puts.map(({ key, stamp }) => ({ rowKey: JSON.stringify(key.slice(0, length)), stamp })),
+  );
+  return [puts, ...prefixes].every((each) => db.get(...findLater(writesName, each)) === undefined);
+}
+
+/** Notes puts that need no merge. */
+export function noteOnlyPuts(db: Database, table: string, puts: readonly OnlyPut[]): void {
+  db.run(...replacePuts(table, puts));
 }
 
 const UNDER_PREFIX = `FROM ${RECENT_WRITES} WHERE table_name = +? AND row_key >= +? AND row_key < +?`;

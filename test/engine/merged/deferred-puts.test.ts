@@ -3,10 +3,12 @@
 import { expect } from 'chai';
 import * as fc from 'fast-check';
 import { z } from 'zod';
+import { MemoryStore } from '../../../lab/sim/hosts/memory-store.js';
 import type { SessionId } from '../../../src/base/ids.js';
 import { Engine } from '../../../src/engine/engine.js';
 import { recordCall } from '../../../src/engine/execution/record-call.js';
 import { defineService } from '../../../src/engine/service/define.js';
+import { openPagedDatabase } from '../../../src/engine/sqlite/pages/paged-database.js';
 import { openSqlDatabase, type SqlDatabase } from '../../../src/engine/sqlite/sql-database.js';
 import { bodyFrom } from '../../../src/wire/digest.js';
 
@@ -94,6 +96,10 @@ describe('deferred puts', () => {
     expect(statements).to.equal(0);
     expect(rowsOf(database)).to.have.length(64).and.deep.include({ id: 0, at: 640 });
     expect(statements).to.be.below(20);
+    statements = 0;
+    for (let id = 0; id < 64; id++) write('put', id, 700);
+    rowsOf(database);
+    expect(statements, 'for overwrites').to.equal(4 + 1);
   });
 
   const USES: Record<string, (db: SqlDatabase) => unknown> = {
@@ -126,6 +132,43 @@ describe('deferred puts', () => {
       expect(rowsOf(database)).to.deep.equal([{ id: 1, at: 5 }]);
     });
   }
+
+  const NOTES = 'SELECT count(*) AS count FROM hearsay_writes';
+  const fromFile = async (bytes: Uint8Array) => {
+    const { database } = await open();
+    database.load(bytes);
+    return database.get(NOTES);
+  };
+  const READERS: Record<string, (db: SqlDatabase) => unknown> = {
+    'a statement that names them': (db) => db.get(NOTES),
+    'a walk': (db) => ({ count: [...db.walk(NOTES)][0]?.[0] }),
+    'an export': (db) => fromFile(db.export()),
+    'a view of the file': (db) => {
+      const view = db.fileView();
+      return fromFile(view.subarray(0, view.length));
+    },
+  };
+
+  for (const [name, read] of Object.entries(READERS)) {
+    it(`have all their entries for ${name}`, async () => {
+      const { database, write } = await open();
+      for (let id = 0; id < 40; id++) write('put', id, 5);
+      rowsOf(database);
+      expect(await read(database)).to.deep.equal({ count: 40 });
+    });
+  }
+
+  it('have all their entries in a saved state on pages, also if they are very many', async () => {
+    const store = new MemoryStore();
+    const database = await openPagedDatabase(store);
+    service.createTables(database);
+    const engine = new Engine({ service, database });
+    for (let id = 0; id < 18_000; id++) engine.apply(bodyOf('put', id, 5));
+    await database.kept?.freeze()(new Uint8Array(1));
+    const restarted = await openPagedDatabase(store.again());
+    expect(restarted.get(NOTES)).to.deep.equal({ count: 18_000 });
+    for (const each of [database, restarted]) each.close();
+  }).timeout(20_000);
 
   it('do not reach data that replace theirs', async () => {
     const { database, write } = await open();
