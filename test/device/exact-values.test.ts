@@ -21,7 +21,7 @@ function groupOf(code: z.ZodType, migration?: string): Group {
     queries: {},
     updates: {},
   });
-  return new LocalService(service as Service).groupNamed('["all"]') as Group;
+  return new LocalService(service).groupNamed('["all"]') as Group;
 }
 
 describe('a text in a column that the page has converted to numbers', () => {

@@ -132,7 +132,8 @@ describe('a local query that selects among tied rows', () => {
     for (const sql of UNTIED.slice(1)) {
       ask('all', sql);
       // The scope's common tables precede the statement.
-      expect(ran.mock.calls.at(-1)?.arguments[0].slice(-sql.length)).to.equal(sql);
+      const own = sql.replace(/^WITH/, '');
+      expect(ran.mock.calls.at(-1)?.arguments[0].slice(-own.length)).to.equal(own);
     }
   });
 

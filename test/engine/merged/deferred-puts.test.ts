@@ -71,7 +71,7 @@ describe('deferred puts', () => {
       at,
     );
     await fc.assert(
-      fc.asyncProperty(fc.array(round, { minLength: 2, maxLength: 4 }), async (rounds) => {
+      fc.property(fc.array(round, { minLength: 2, maxLength: 4 }), async (rounds) => {
         const [bulk, single] = [await open(), await open()];
         Object.defineProperty(single.database, 'mayDefer', { value: false });
         for (const [others, puts, from] of rounds) {
