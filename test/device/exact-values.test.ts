@@ -8,7 +8,7 @@ import { Copy } from '../../src/device/copy.js';
 import { UNKNOWN_VALUES } from '../../src/device/group-schema.js';
 import type { Group } from '../../src/device/group.js';
 import { LocalService } from '../../src/device/local-service.js';
-import { defineService, type Service } from '../../src/engine/service/define.js';
+import { defineService } from '../../src/engine/service/define.js';
 import { sqlite } from './scene.js';
 
 function groupOf(code: z.ZodType, migration?: string): Group {
