@@ -225,6 +225,14 @@ export const LIMITS = {
   connectionWatches: 4096,
   /** Watches of a front end. Beyond: OVERLOADED. */
   frontendWatches: 100_000,
+  /** Requests a second of all guests at a front end, unless `--guest-rate` is given. Beyond: OVERLOADED. */
+  guestRate: 1000,
+  /** Their sockets and open HTTP requests, their watches, and their queries that wait for replicas. Beyond: OVERLOADED. */
+  guestConnections: 4000,
+  guestWatches: 10_000,
+  guestRequests: 500,
+  /** One address gets one of so many shares of each limit for guests. Beyond: OVERLOADED. */
+  guestShares: 10,
   /** Time for which front ends believe the result of a lookup (rule A50). Beyond: the lookup runs again, and must find the same. */
   foundMs: 24 * 3_600_000,
   /** Open lookups of a connection, and of a front end. Each takes seconds. Beyond: OVERLOADED, definite. */

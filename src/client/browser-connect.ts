@@ -49,6 +49,6 @@ export async function connect<Known extends Service = Service>(
   options: ConnectInput = {},
 ): Promise<ClientOf<Known, PageClient>> {
   const { components, addresses } = networkFor(where);
-  const client: PageClient = await openClient(components, addresses, options);
+  const client: PageClient = await openClient(components, addresses, options, { mayBeGuest: true });
   return client as ClientOf<Known, PageClient>;
 }

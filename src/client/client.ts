@@ -63,17 +63,22 @@ import type { ClientFile, FileReply, StoredFile } from '../wire/messages/files.j
 
 type Args = Readonly<Record<string, unknown>>;
 
-/** Logs in, and resolves once a front end has answered. After a failure, the components are closed. */
+/**
+ * Logs in, and resolves once a front end has answered. After a failure, the components are closed. The commands and the
+ * console are never guests, because they must report a missing token at once.
+ */
 export async function openClient(
   components: ClientComponents,
   addresses: readonly string[],
   options: ConnectInput,
+  { mayBeGuest }: { readonly mayBeGuest: boolean },
 ): Promise<SessionClient> {
   let toClose: { close(): Promise<void> } | undefined = components.discovery;
   try {
     const login = await logIn(options, components.scheduler);
     const session = newSessionId(components.random, login.user ?? '');
-    const client = new SessionClient(components, addresses, session, login);
+    const isGuest = mayBeGuest && !options.token && !options.user;
+    const client = new SessionClient(components, addresses, session, { ...login, isGuest });
     toClose = client;
     await unlessAborted(options.signal, () => client.ready());
     return client;

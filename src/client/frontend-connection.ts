@@ -122,7 +122,7 @@ export class FrontendConnection {
     });
     this.#nearest = new NearestFrontend({
       ...components,
-      hello: () => helloWith(login.token),
+      hello: () => helloWith(login.token, login),
       candidates: () => {
         // The program has chosen its front ends. Announced ones are candidates only after a failover to one of them.
         const { configured } = this.#book;
@@ -191,7 +191,7 @@ export class FrontendConnection {
     const all = this.#book.addresses();
     const at = all.indexOf(this.#dialled);
     const others = [...all.slice(at + 1), ...all.slice(0, Math.max(at, 0))];
-    const init = { ...this.#components, hello: () => helloWith(this.#login.token) };
+    const init = { ...this.#components, hello: () => helloWith(this.#login.token, this.#login) };
     this.#search = findAnswering(init, others, (to) => {
       this.#search = null;
       if (to === null) return;
@@ -280,7 +280,7 @@ export class FrontendConnection {
       this.#onEnd(this.#rejection ?? error ?? 'the front end closed the connection'),
     );
     const wallMs = Math.max(0, Math.floor(this.#components.scheduler.wallMs()));
-    const hello = { ...helloWith(this.#login.present()), wallMs };
+    const hello = { ...helloWith(this.#login.present(), this.#login), wallMs };
     this.#helloAtMs = this.#components.scheduler.monotonicMs();
     this.#links.send(this.#link, hello);
     this.#links.flush();
@@ -386,12 +386,13 @@ export class FrontendConnection {
   }
 }
 
-const helloWith = (token: string): ClientHello => ({
+const helloWith = (token: string, { isGuest }: Login): ClientHello => ({
   kind: 'hello',
   role: 'client',
   protocol: PROTOCOL_VERSIONS,
   service: '',
   ...(token === '' ? {} : { token }),
+  ...(isGuest ? { guest: true } : {}),
   stamps: true,
 });
 

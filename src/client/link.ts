@@ -52,14 +52,14 @@ export class Link {
   constructor(init: LinkInit) {
     const { components, addresses, options } = init;
     const { scheduler } = components;
-    const { token = '', nextToken, timeoutMs, reconnect } = options;
+    const { token = '', nextToken, isGuest, timeoutMs, reconnect } = options;
     this.#init = init;
     this.#questions = new Questions(init.firstId);
     this.cluster = new OwnCluster(init.onClusterChanged);
     this.cluster.lost(scheduler.monotonicMs());
     const renew = (next: string): void =>
       this.connection.send({ kind: 'renew-token', token: next });
-    this.login = new Login({ ...init, scheduler, token, nextToken, timeoutMs, renew });
+    this.login = new Login({ ...init, scheduler, token, nextToken, isGuest, timeoutMs, renew });
     const how = { login: this.login, reconnect };
     this.connection = new FrontendConnection(components, addresses, how, {
       ...init,

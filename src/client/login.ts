@@ -16,6 +16,8 @@ import { checkToken, withDefaults } from './checks.js';
 /** The options of `connect`, with the first token in place of a token function. */
 export interface LoginOptions extends ConnectOptions {
   readonly nextToken?: CachingTokenSource;
+  /** The client has neither a token nor a user, and is content with the public queries (rule A51). */
+  readonly isGuest?: boolean;
 }
 
 /** Gets the first token, and defaults `user` to the token's user. */
@@ -79,6 +81,7 @@ interface LoginInit extends LoginHandlers {
   readonly scheduler: Scheduler;
   readonly token: string;
   readonly nextToken: CachingTokenSource | undefined;
+  readonly isGuest?: boolean | undefined;
   readonly timeoutMs: number;
   /** Sends a new token over the open connection. */
   readonly renew: (token: string) => void;
@@ -122,6 +125,10 @@ export class Login {
 
   get token(): string {
     return this.#token;
+  }
+
+  get isGuest(): boolean {
+    return this.#init.isGuest === true;
   }
 
   /** The next hello may have another token than the latest. */

@@ -20,8 +20,11 @@ export function shareableQueries(
 ): Omit<Sharing, 'isOwn'> {
   const hasPermissions = definition.authorize !== undefined || definition.claims !== undefined;
   const [allowed, declared]: [string[], string[]] = [[], []];
-  for (const [name, { sameForAllUsers, anonymous }] of Object.entries(definition.queries)) {
-    const seesCaller = hasPermissions || (definition.user !== undefined && anonymous !== true);
+  for (const [name, query] of Object.entries(definition.queries)) {
+    const { sameForAllUsers, anonymous } = query;
+    const seesCaller =
+      query.public !== true &&
+      (hasPermissions || (definition.user !== undefined && anonymous !== true));
     if (sameForAllUsers === true) declared.push(name);
     if (sameForAllUsers === true || (sameForAllUsers === undefined && !seesCaller))
       allowed.push(name);

@@ -1,11 +1,13 @@
 /**
  * Admits only clients with a valid token, sent in the hello or as `Authorization: Bearer TOKEN`. A watch may have
- * the token in its URL. A connection or request ends when its token does.
+ * the token in its URL. A connection or request ends when its token does. A client without any token may be a guest (rule A51).
  */
 
+import { NO_CLAIMS } from '../../base/claims.js';
 import { HearsayError } from '../../base/errors.js';
 import { LIMITS } from '../../base/limits.js';
 import { RequestEnd, type RequestSignal } from '../../base/request-signal.js';
+import { NOT_PUBLIC } from '../../base/text/token-needed.js';
 import type { Scheduler } from '../ports/scheduler.js';
 import type {
   Connection,
@@ -33,11 +35,14 @@ export interface TokenGateInit {
   readonly keys: () => TokenKeys;
   /** Connections need a token too. False at a replica, whose peers prove the cluster key. */
   readonly asksConnections: boolean;
+  /** The service has a public query. @default false */
+  readonly admitsGuests?: boolean;
 }
 
 export class TokenGate implements Transport {
   readonly #init: TokenGateInit;
   readonly #admitted = new Map<Connection, AdmittedConnection>();
+  readonly #guests = new WeakSet<Connection>();
   /** Tokens with a correct signature. An HTTP client sends the same token with every request. */
   readonly #verified = new Map<string, Admitted>();
   readonly #check: CredentialCheck<TokenKeys>;
@@ -53,6 +58,7 @@ export class TokenGate implements Transport {
 
   /** Returns the user of an admitted connection. */
   visitorAt(connection: Connection): Visitor | null {
+    if (this.#guests.has(connection)) return guestAt(connection.clientAddress ?? connection.remote);
     const held = this.#admitted.get(connection);
     if (held === undefined) return null;
     const { user, isAdministrator, isReader = false } = held.admitted;
@@ -99,7 +105,9 @@ export class TokenGate implements Transport {
         const visitor = await this.#visitorOf(request, urlToken);
         if (visitor instanceof HearsayError) {
           const { message: objection, code: objectionCode } = visitor;
-          const answer = await service.answer({ ...request, objection, objectionCode });
+          const hasToken = urlToken !== null || 'authorization' in request.headers;
+          const guest = hasToken ? undefined : guestAt(request.clientAddress?.() ?? '');
+          const answer = await service.answer({ ...request, objection, objectionCode, guest });
           return withChallenge(answer, urlToken ?? bearerOf(request.headers['authorization']));
         }
         // A spread would give each request its own hidden class.
@@ -191,9 +199,22 @@ export class TokenGate implements Transport {
     connection.onFrame = (frame) => {
       if (frames.push(frame) > 1) return;
       const hello = helloIn(frame);
+      if (hello?.guest === true && hello.token === undefined)
+        return this.#admitGuest(connection, frame, onConnection);
       const version = hello === undefined ? OLDEST_PROTOCOL : agreedVersion(hello.protocol);
       void this.#verify(hello?.token).then((admitted) => admit(admitted, version));
     };
+  }
+
+  #admitGuest(
+    connection: Connection,
+    hello: Uint8Array,
+    onConnection: ListenInit['onConnection'],
+  ): void {
+    if (this.#init.admitsGuests !== true) return reject(connection, unauthorized(NOT_PUBLIC));
+    this.#guests.add(connection);
+    onConnection(connection);
+    connection.onFrame(hello);
   }
 
   /** Returns a signal that aborts when the client has gone, or with the error when the token ends. */
@@ -218,6 +239,13 @@ export class TokenGate implements Transport {
     );
   }
 }
+
+const guestAt = (guestAddress: string): Visitor => ({
+  user: '',
+  isAdministrator: false,
+  claims: NO_CLAIMS,
+  guestAddress,
+});
 
 /** Load balancers send no token, and the page must load before it can ask for one. */
 const isOpen = (path: string): boolean => path !== '/metrics';

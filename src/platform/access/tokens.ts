@@ -16,6 +16,7 @@ import {
 } from 'jose';
 import { areClaims, type Claims, NO_CLAIMS } from '../../base/claims.js';
 import { HearsayError } from '../../base/errors.js';
+import { TOKEN_NEEDED, TOKEN_REMEDY } from '../../base/text/token-needed.js';
 import { LIMITS } from '../../base/limits.js';
 import { TOKEN_EXPIRED } from '../../compat/wording.js';
 import type { Visitor } from '../ports/visitor.js';
@@ -89,8 +90,6 @@ const ALGORITHM = 'HS256';
 /** What the token is for: a key may sign other things as well. */
 const AUDIENCE = 'hearsay';
 
-const REMEDY = 'log in, or ask an administrator for one: "hearsay token make --user USER" makes it';
-
 const PROVIDER_REMEDY =
   "a provider's token must be a JWT signed with a public-key algorithm, not opaque, encrypted or HS256";
 
@@ -142,21 +141,17 @@ export async function readToken(
   token: string | undefined,
 ): Promise<Admitted> {
   const { revoked, provider } = tokenKeys;
-  if (token === undefined || token === '') {
-    throw unauthorized(
-      `a token is needed here (--token, HEARSAY_TOKEN, or the HTTP header "Authorization: Bearer TOKEN"): ${REMEDY}`,
-    );
-  }
+  if (token === undefined || token === '') throw unauthorized(TOKEN_NEEDED);
   const text = token.trim();
   const admitted = provider?.mayHaveSigned(text)
     ? await provider.verify(text)
     : admittedBy(
         text,
-        await verified(tokenKeys, text, provider ? PROVIDER_REMEDY : REMEDY),
+        await verified(tokenKeys, text, provider ? PROVIDER_REMEDY : TOKEN_REMEDY),
         'cluster',
       );
   if (revoked.some((each) => isMeant(each, admitted))) {
-    throw unauthorized(`this token of ${admitted.user} was revoked: ${REMEDY}`);
+    throw unauthorized(`this token of ${admitted.user} was revoked: ${TOKEN_REMEDY}`);
   }
   return admitted;
 }
@@ -175,10 +170,10 @@ export function endOf(
       ? provider?.hasKey(keyId)
       : keys.some(isSigner) || office.some(isSigner))
   ) {
-    return unauthorized(`the key that signed this token was removed: ${REMEDY}`);
+    return unauthorized(`the key that signed this token was removed: ${TOKEN_REMEDY}`);
   }
   if (!revoked.some((each) => isMeant(each, admitted))) return null;
-  return unauthorized(`this token of ${admitted.user} was revoked: ${REMEDY}`);
+  return unauthorized(`this token of ${admitted.user} was revoked: ${TOKEN_REMEDY}`);
 }
 
 async function verified(
@@ -264,7 +259,7 @@ export function unverifiedClaims(token: string): Pick<Admitted, 'id' | 'untilMs'
 /** jose wants the global Uint8Array. Under Vitest with jsdom, Node's encoder returns that of another realm. */
 const bytesOf = (text: string): Uint8Array => new Uint8Array(new TextEncoder().encode(text));
 
-export const expired = (): HearsayError => unauthorized(`${TOKEN_EXPIRED}: ${REMEDY}`);
+export const expired = (): HearsayError => unauthorized(`${TOKEN_EXPIRED}: ${TOKEN_REMEDY}`);
 
 export const unauthorized = (message: string): HearsayError =>
   new HearsayError('UNAUTHORIZED', message);

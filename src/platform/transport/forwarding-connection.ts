@@ -14,6 +14,10 @@ export abstract class ForwardingConnection implements Connection {
     return this.inner.remote;
   }
 
+  get clientAddress(): string | null {
+    return this.inner.clientAddress ?? null;
+  }
+
   get crossOrigin(): string | null {
     return this.inner.crossOrigin ?? null;
   }

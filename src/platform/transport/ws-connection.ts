@@ -27,6 +27,7 @@ export interface WebSocketConnectionComponents {
   readonly remote: string;
   /** Whether this side has accepted the connection, and so sends without a mask. @default false */
   readonly isAccepting?: boolean;
+  readonly clientAddress?: string;
   readonly proxyHost?: string | null;
   readonly crossOrigin?: string | null;
   readonly limits: TransportLimits;
@@ -60,6 +61,10 @@ export class WebSocketConnection implements Connection, Pulse {
     this.#socket.on('error', (error) => {
       this.#socketError = errorCodeOf(error);
     });
+  }
+
+  get clientAddress(): string | null {
+    return this.#parts.clientAddress ?? null;
   }
 
   get proxyHost(): string | null {

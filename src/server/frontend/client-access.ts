@@ -1,8 +1,9 @@
 /** The clients that are connected by a socket: who each is, what it may ask, and how often. */
 
-import type { HearsayError } from '../../base/errors.js';
+import { HearsayError } from '../../base/errors.js';
 import type { SessionId } from '../../base/ids.js';
 import { expectOwnSession } from '../../base/session-owner.js';
+import { NOT_PUBLIC } from '../../base/text/token-needed.js';
 import type { Visitor } from '../../platform/ports/visitor.js';
 import type { LinkId } from '../../platform/runtime/links.js';
 import type { ClientToFrontend, Message } from '../../wire/messages.js';
@@ -38,6 +39,13 @@ const OPERATOR_ACTIONS: Readonly<Record<ClientToFrontend['kind'], string | null>
   control: 'stopping and starting processes',
   watch: 'the event log',
 };
+
+/** All that a guest may send (rule A51). */
+const FOR_GUESTS: ReadonlySet<Message['kind']> = new Set([
+  'client-query',
+  'abort-query',
+  'unwatch',
+]);
 
 interface Client {
   /** Null without tokens. */
@@ -84,6 +92,11 @@ export class ClientAccess {
     return this.#connections.get(link)?.isProxied === true;
   }
 
+  /** Returns undefined unless the client is a guest. */
+  guestAddressOf(link: LinkId): string | undefined {
+    return this.#connections.get(link)?.visitor?.guestAddress;
+  }
+
   senderAt(link: LinkId): Sender {
     const { visitor = null, crossOrigin = null } = this.#connections.get(link) ?? {};
     return { visitor, isCrossOrigin: crossOrigin !== null && !this.ownPages.has(crossOrigin) };
@@ -91,6 +104,8 @@ export class ClientAccess {
 
   /** Returns the reason why the client may not send this message, or null. */
   objectionTo(link: LinkId, message: Message): HearsayError | null {
+    if (this.guestAddressOf(link) !== undefined)
+      return FOR_GUESTS.has(message.kind) ? null : new HearsayError('UNAUTHORIZED', NOT_PUBLIC);
     const isExport =
       (message.kind === 'get-backup' && message.rows != null) ||
       (message.kind === 'stored-file' && message.action === 'read');

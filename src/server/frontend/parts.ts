@@ -2,6 +2,7 @@
 
 import type { Claims } from '../../base/claims.js';
 import type { Name } from '../../base/ids.js';
+import { LIMITS } from '../../base/limits.js';
 import type { Random } from '../../base/random.js';
 import type { FrontendEffect, FrontendEvent } from '../../frontend/events.js';
 import type { FrontendState } from '../../frontend/state.js';
@@ -39,6 +40,7 @@ import { RequestClaims } from './claims.js';
 import { Crowd } from './crowd.js';
 import type { FrontendCluster } from './cluster/cluster.js';
 import { FoundValues } from './found-values.js';
+import { Guests } from './guests.js';
 import { LookupGuard } from './lookup-guard.js';
 import { FrontendLookups, type FrontendLookupsInit } from './lookups.js';
 import { Differences } from './live/differences.js';
@@ -46,7 +48,7 @@ import { LiveQueries } from './live/live-queries.js';
 import { Moves } from './live/moves.js';
 import { OperatorRequests } from './operators.js';
 import type { FrontendRollout } from './rollout.js';
-import { type ClientAnswer, RequestCheck } from './admission.js';
+import { type ClientAnswer, refusalOf, RequestCheck } from './admission.js';
 import { CodeLimits, withLimitedSchemas } from './code-limits.js';
 import { UpdateIntake } from './update-intake.js';
 import type { FilesPart } from './files-part.js';
@@ -121,8 +123,14 @@ export function partsOf(components: FrontendComponents, init: FrontendInit, core
   const { loop, links, rollout } = core;
   const callers = new Callers(links);
   const differences = new Differences();
+  const guests = new Guests({
+    operations: service.operations,
+    rate: init.guestRate ?? LIMITS.guestRate,
+    openRequests: core.state.pendingByClient,
+  });
   const forget = (client: LinkId): void => {
     callers.delete(client);
+    guests.forget(client);
     meter?.forget(client);
     files?.().updates.onClientGone(client);
   };
@@ -137,8 +145,11 @@ export function partsOf(components: FrontendComponents, init: FrontendInit, core
     files === undefined
       ? send
       : (client, message) => files().updates.onAnswer(client, message, () => send(client, message));
-  const run: FrontendLookupsInit['run'] = (client, request) =>
+  const run: FrontendLookupsInit['run'] = (client, request) => {
+    const error = guests.whyNotRun(client);
+    if (error !== null) return answer(client, refusalOf(request.requestId, error));
     loop.handle({ kind: 'client-query', client, request, nowMs: loop.nowMs() });
+  };
   /** Ends a query whose caller needs no answer. */
   const abort = (client: LinkId, requestId: number): void => {
     if (callers.get(client)?.kind === 'socket') meter?.abort(client, requestId);
@@ -159,6 +170,7 @@ export function partsOf(components: FrontendComponents, init: FrontendInit, core
     ...context,
     moves,
     differences,
+    guests,
     limitedService,
     updates: new UpdateIntake({ ...context, limits }),
     requests: new RequestCheck(service, init.administrator),
@@ -168,7 +180,7 @@ export function partsOf(components: FrontendComponents, init: FrontendInit, core
     eventLog: new EventLog({ ...context, host: init.name }),
     lookups,
     lookupGuard: new LookupGuard({ ...context, found, lookups }),
-    live: new LiveQueries({ ...context, differences, moves }),
+    live: new LiveQueries({ ...context, differences, moves, guests }),
     changes: new ChangeRelay(context),
     operators: new OperatorRequests({
       ...context,

@@ -8,6 +8,7 @@ import {
 } from '../../base/operation-description.js';
 import { SQL } from '../../base/sql-query.js';
 import type { HttpAnswer, HttpRequest, HttpService } from '../../platform/ports/transport.js';
+import type { Guests } from '../frontend/guests.js';
 import { ClientRate } from '../shared/client-rate.js';
 import { expectOperator, expectReader } from '../shared/operator-guard.js';
 import {
@@ -22,7 +23,7 @@ import {
 } from './request.js';
 import { errorAnswer, isEventSource, jsonAnswer, reconnectAnswer } from './answers.js';
 import { type HttpCall, type CallInit, Calls } from './calls.js';
-import { openApiOf } from './openapi.js';
+import { openApiForGuests, openApiOf } from './openapi.js';
 import type { Waves } from './waves.js';
 
 interface Route {
@@ -59,6 +60,8 @@ type Asked = Pick<HttpCall, 'request' | 'options' | 'user'>;
 export interface ApiInit extends CallInit {
   /** The requests a second of each connection. @default no limit */
   readonly clientRate?: number | undefined;
+  /** Without it, every request needs the token that the transport demands. */
+  readonly guests?: Pick<Guests, 'operations' | 'expectPublic' | 'addHttpRequest'>;
   /** Without it, each request goes to the front end at once. */
   readonly waves?: Pick<Waves, 'join'>;
   /** Answers under `/v1/files/`. Returns null if the service has no file column. */
@@ -96,9 +99,23 @@ export class Api implements HttpService {
     }
   }
 
-  #route(request: HttpRequest): Promise<HttpAnswer> | HttpAnswer {
-    const { path, method, query } = request;
+  /** Lifts the demand for a token from the routes of public queries (rule A51). Throws HearsayError. */
+  #asGuest(request: HttpRequest, what: string, name: string): HttpRequest {
+    const { guests, scheduler } = this.#init;
+    const { guest, signal } = request;
+    if (guests === undefined || guest?.guestAddress === undefined) return request;
+    if (what === 'query/' || what === 'watch/') guests.expectPublic(name);
+    else if (what !== 'openapi.json' || guests.operations.length === 0) return request;
+    expectOpen(request);
+    const release = guests.addHttpRequest(guest.guestAddress, scheduler.monotonicMs());
+    signal.addEventListener('abort', release);
+    return { ...request, objection: null, visitor: guest };
+  }
+
+  #route(given: HttpRequest): Promise<HttpAnswer> | HttpAnswer {
+    const { path, method, query } = given;
     const [, what = '', name = ''] = /^\/v1\/([^/]*(?:\/|$))([^/]*)$/.exec(path) ?? [];
+    const request = this.#asGuest(given, what, name);
     if (!isRoute(what)) {
       const file = path.startsWith('/v1/files/') && this.#init.files?.(request);
       if (file) return file;
@@ -118,7 +135,7 @@ export class Api implements HttpService {
       case 'key':
         return this.#calls.key(request);
       case 'openapi.json':
-        return jsonAnswer(openApiOf(this.#init.service));
+        return jsonAnswer((request.guest ? openApiForGuests : openApiOf)(this.#init.service));
       case 'changes':
         return this.#changes(asked);
       case 'sql':

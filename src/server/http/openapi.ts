@@ -150,6 +150,14 @@ const answered = (description: string, schema: Json): Json => ({
 const parameters = (...names: readonly (keyof typeof PARAMETERS)[]): readonly Json[] =>
   names.map((name) => ref('parameters', name));
 
+/** Describes the public queries, and nothing else (rule A51). */
+export const openApiForGuests = (service: Service): Json =>
+  documentOf(
+    service,
+    service.operations.filter((each) => each.public === true),
+    {},
+  );
+
 export function openApiOf(service: Service): Json {
   const paths: Record<string, Json> = {
     '/v1/key': {
@@ -215,8 +223,18 @@ export function openApiOf(service: Service): Json {
       },
     },
   };
+  if (fileColumnsOf(service.scopes).length > 0) Object.assign(paths, fileRoutes());
+  return documentOf(service, service.operations, paths);
+}
+
+function documentOf(
+  service: Service,
+  operations: readonly OperationDescription[],
+  builtInPaths: Readonly<Record<string, Json>>,
+): Json {
+  const paths = { ...builtInPaths };
   const schemas: Record<string, unknown> = { ...SCHEMAS };
-  for (const operation of service.operations) {
+  for (const operation of operations) {
     const { name, kind, hasLookup } = operation;
     const { body, definitions } = argumentsOf(service, operation);
     Object.assign(schemas, definitions);
@@ -264,7 +282,6 @@ export function openApiOf(service: Service): Json {
       },
     };
   }
-  if (fileColumnsOf(service.scopes).length > 0) Object.assign(paths, fileRoutes());
   return {
     openapi: '3.1.0',
     info: { title: `hearsay: ${service.name}`, version: String(service.version) },

@@ -51,7 +51,13 @@ export function openAccess(
   const kept = options.keptKeys?.provider;
   const provider = wanted && new IdentityProvider({ ...wanted, ca, kept }, scheduler, onProblem);
   const keys = provider === null ? tokenKeys : () => ({ ...tokenKeys(), provider });
-  const gate = new TokenGate({ inner: transport, scheduler, keys, asksConnections: !guards });
+  const gate = new TokenGate({
+    inner: transport,
+    scheduler,
+    keys,
+    asksConnections: !guards,
+    admitsGuests: options.service.operations.some((each) => each.public === true),
+  });
   return { transport: gate, tokenKeys, gate };
 }
 

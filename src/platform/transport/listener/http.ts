@@ -35,6 +35,8 @@ export interface HttpSide {
   readonly service: HttpService | null;
   /** Returns the reason to keep this request from the service, or null. */
   readonly objectionTo: (request: IncomingMessage) => string | null;
+  /** Returns the IP address of a request's client. */
+  readonly clientOf: (request: IncomingMessage) => string;
   /** Returns the origin of a page that may read the answer, or null. */
   readonly allowedOriginOf: (request: IncomingMessage) => string | null;
   /** `what` is the method and the path. */
@@ -176,6 +178,7 @@ export class HttpConnection {
       isCrossOrigin: isCrossOrigin(request),
       signal: ended,
       connection: this,
+      clientAddress: () => this.#side.clientOf(request),
       accepted: () => this.#deadlines.accept(request),
       readBody: () => readBody(request),
       body: { [Symbol.asyncIterator]: () => this.#chunksOf(request) },

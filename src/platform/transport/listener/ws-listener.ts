@@ -157,6 +157,7 @@ export class WebSocketListener implements Listener {
       service: init.httpService ?? null,
       objectionTo: (request) =>
         this.#web.objectionTo(request) ?? certificateProblem(request.socket, tls),
+      clientOf: (request) => this.#web.clientOf(request, request.socket.remoteAddress ?? 'unknown'),
       allowedOriginOf: (request) => this.#web.allowedOriginOf(request),
       onFailure: (what, error) => init.onRejected?.(`cannot answer ${what}: ${errorCodeOf(error)}`),
     };
@@ -327,6 +328,7 @@ export class WebSocketListener implements Listener {
         webSocket,
         socket: guest.socket,
         remote: guest.remote,
+        clientAddress: guest.host,
         proxyHost: proxyHostOf(request),
         crossOrigin: isCrossOrigin(request) ? (request.headers.origin ?? null) : null,
         limits: this.#limits,

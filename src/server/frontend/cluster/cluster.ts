@@ -54,7 +54,7 @@ export interface FrontendClusterInit {
   /** Steps the core, whose state this is. */
   readonly handle: (event: FrontendEvent) => void;
   /** The first message to a replica. */
-  readonly hello: () => FrontendHello;
+  readonly hello: (client?: LinkId) => FrontendHello;
   /** The signature of the service, which replicas get in place of the operations. */
   readonly signature: Uint8Array;
   readonly self: () => MemberAddress & { readonly pid: number };
@@ -258,7 +258,7 @@ export class FrontendCluster {
     const generation = Math.max(this.#identity.generation, hello.cluster.generation);
     this.#identity = { ...this.#identity, clusterId, generation };
     // Name the cluster before any answer: a session of another cluster must not accept answers from this one.
-    for (const client of this.#unsure) this.#init.links.send(client, this.#init.hello());
+    for (const client of this.#unsure) this.#init.links.send(client, this.#init.hello(client));
     this.#unsure.clear();
     for (const each of [...members, hello]) this.#finder.book.remember(this.#reached(each).address);
     this.#replicas.set(link, hello);

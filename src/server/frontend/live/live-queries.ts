@@ -10,6 +10,7 @@ import type { LinkId, Links } from '../../../platform/runtime/links.js';
 import type { ClientQuery } from '../../../wire/messages.js';
 import { type ClientAnswer, refusalOf } from '../admission.js';
 import type { Callers } from '../callers.js';
+import type { Guests } from '../guests.js';
 import type { Differences } from './differences.js';
 import { FollowedTables } from './followed-tables.js';
 import { KeptValues } from './kept-values.js';
@@ -36,6 +37,7 @@ interface LiveQueriesInit extends Pick<SharedQueryHost, 'moves' | 'answer'> {
   readonly callers: Pick<Callers, 'add' | 'get'>;
   readonly links: Pick<Links, 'send'>;
   readonly differences: Pick<Differences, 'sizeFor'>;
+  readonly guests: Pick<Guests, 'watch'>;
   /** Passes a query to the core. */
   readonly run: (client: LinkId, request: ClientQuery) => void;
   readonly abort: (client: LinkId, requestId: number) => void;
@@ -44,6 +46,8 @@ interface LiveQueriesInit extends Pick<SharedQueryHost, 'moves' | 'answer'> {
 interface Watch extends Watcher {
   readonly key: string;
   readonly query: SharedQuery;
+  /** Ends the count of a guest's watch. */
+  readonly release: (() => void) | null;
 }
 
 interface Owner {
@@ -104,7 +108,7 @@ export class LiveQueries {
     const ownerId = this.#init.callers.get(client)?.kind === 'http' ? 'http' : client;
     const key = keyOf(request);
     const known = this.#owners.get(ownerId)?.watches.get(id);
-    const watch = known?.key === key ? known : this.#add(ownerId, id, key, request);
+    const watch = known?.key === key ? known : this.#add(client, ownerId, id, key, request);
     if (watch instanceof HearsayError)
       return this.#init.answer(client, refusalOf(request.requestId, watch));
     this.#outdated.delete(watch);
@@ -130,6 +134,7 @@ export class LiveQueries {
     if (owner === undefined || watch === undefined) return;
     const { key, query } = watch;
     owner.watches.delete(id);
+    watch.release?.();
     this.#outdated.delete(watch);
     owner.weight -= weightOf(key);
     this.#weight -= weightOf(key);
@@ -198,7 +203,13 @@ export class LiveQueries {
     });
   }
 
-  #add(ownerId: OwnerId, id: number, key: string, request: ClientQuery): Watch | HearsayError {
+  #add(
+    client: LinkId,
+    ownerId: OwnerId,
+    id: number,
+    key: string,
+    request: ClientQuery,
+  ): Watch | HearsayError {
     this.unwatch(ownerId, id);
     const owner = this.#owners.get(ownerId) ?? { watches: new Map<number, Watch>(), weight: 0 };
     const weight = weightOf(key);
@@ -214,13 +225,15 @@ export class LiveQueries {
         `this front end has ${LIMITS.frontendWatches} watches: add front ends`,
       );
     }
+    const release = this.#init.guests.watch(client, weight);
+    if (release instanceof HearsayError) return release;
     const query = this.#queries.get(key) ?? new SharedQuery(this.#host, request, topicOf(request));
     const notify = (): void => {
       this.#toRemind.add(query);
       if (ownerId === 'http') this.#localListeners.get(id)?.();
       else this.#init.links.send(ownerId, { kind: 'answer-changed', id });
     };
-    const watch = { key, query, notify, hasAnswer: false };
+    const watch = { key, query, notify, release, hasAnswer: false };
     this.#queries.set(key, query);
     this.#owners.set(ownerId, owner);
     owner.watches.set(id, watch);

@@ -5,7 +5,6 @@
 
 import { thrownText } from '../../../base/errors.js';
 import {
-  connect,
   HearsayError,
   type Client,
   type ClusterStatus,
@@ -19,10 +18,17 @@ import { Unrepeated } from '../../../platform/observe/event-filter.js';
 import { LOG_REFUSED } from '../../../platform/observe/trace.js';
 import { Ways } from '../../../platform/observe/ways.js';
 import type { ConsoleClient } from '../../../client/api.js';
+import { networkFor } from '../../../client/browser-connect.js';
+import { openClient } from '../../../client/client.js';
 import { Starts } from '../starts.js';
 import { loadOpenApi, type OpenApi } from './schemas.js';
 import { ServiceFaults } from './service-faults.js';
 import { readStored, store } from './use-stored.js';
+
+function connect(url: string, who: Who): Promise<ConsoleClient> {
+  const { components, addresses } = networkFor(url);
+  return openClient(components, addresses, who, { mayBeGuest: false });
+}
 
 /** Events are drawn in batches, so that most causes and their effects appear together. */
 const BATCH_MS = 250;
@@ -248,7 +254,7 @@ export class Cluster {
   async #open(): Promise<void> {
     while (!this.#isClosed) {
       try {
-        const client = (await connect('./', this.#who)) as ConsoleClient;
+        const client = await connect('./', this.#who);
         await this.#loadSchemas();
         if (this.#isClosed) return void client.close();
         this.client = client;
