@@ -3,7 +3,7 @@
 import { describeProgress } from '../../base/byte-source.js';
 import { HearsayError } from '../../base/errors.js';
 import { cursorOfSnapshot } from '../../wire/history/cursor.js';
-import { type ChangeBatch, decodeBatch } from '../../wire/history/batch.js';
+import { type ChangeBatch, changesIn, decodeBatch } from '../../wire/history/batch.js';
 import { type DecodedSnapshot, decodeSnapshot } from '../../server/replica/disk/snapshot.js';
 import {
   archiveFault,
@@ -65,9 +65,10 @@ function decodeStored({ bytes, file }: StoredBatch): ChangeBatch {
   }
 }
 
+/** Counts the lines that the change feed shows, and so none of the cluster's own entries. */
 export async function countUpdates(archive: Archive, transfer: Transfer): Promise<number> {
   let count = 0;
-  for await (const { records } of batchesOf(archive, transfer, 'checking'))
-    for (const { updates } of records) count += updates.length;
+  for await (const batch of batchesOf(archive, transfer, 'checking'))
+    count += changesIn(batch).length;
   return count;
 }
