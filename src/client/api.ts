@@ -341,7 +341,10 @@ export interface ConsoleClient
 /** A client with the extra methods that the commands use. */
 export interface BackupClient extends ExperimentClient {
   /** Which cluster and service it is connected to; null while there is no connection. */
-  readonly cluster: Pick<ClusterIdentity, 'clusterId' | 'service' | 'schemaHash'> | null;
+  readonly cluster: Pick<
+    ClusterIdentity,
+    'clusterId' | 'service' | 'serviceVersion' | 'schemaHash'
+  > | null;
   /** Whether its front end belongs to a branch. */
   readonly isAtBranch?: boolean;
   /** Returns the next piece of a snapshot of the replica `name`. If `resume` is null, a new download starts. `rows` asks only for its tables. */

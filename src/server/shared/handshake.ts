@@ -23,7 +23,7 @@ export const serviceIdentity = (service: Service) => ({
 
 export { UNKNOWN_CLUSTER };
 
-type ServiceIdentity = Pick<ClusterIdentity, 'service' | 'serviceVersion' | 'schemaHash'>;
+export type ServiceIdentity = Pick<ClusterIdentity, 'service' | 'serviceVersion' | 'schemaHash'>;
 
 /** Why two ends cannot run one service together, or null. */
 export function serviceMismatch(own: ServiceIdentity, other: ServiceIdentity): HearsayError | null {

@@ -21,7 +21,7 @@ export function errorText(error: unknown): string {
 }
 
 /** Keeps line breaks, so that quoted code can be copied. Later lines are indented, so none looks like a new message. */
-const printableLines = (text: string): string =>
+export const printableLines = (text: string): string =>
   text
     .split(/\r?\n/)
     .map(printable)

@@ -30,18 +30,31 @@ export function migrateTables(init: Init): void {
 }
 
 /** Says whether the release can be undone, or what a rollback has kept (rule N15). */
-function describeRelease({ database, service }: Init, written: number): string {
+function describeRelease(init: Init, written: number): string {
+  const { database, service } = init;
   const { version } = service;
   if (written > version) {
     const names = spareReportOf(database)?.names.join(', ');
     const kept = names ? `; the values of ${names} are kept until a build declares them again` : '';
     return `rolled back from version ${written} to version ${version} of the service${kept}`;
   }
+  const undoable = `can be undone: start version ${written} again`;
+  return `version ${version} of the service ${whyNotUndoable(init, written) ?? undoable}`;
+}
+
+/** Returns why the version `written` cannot open the migrated data, in words that follow the release's name, or null. */
+export function whyNotUndoable(
+  { database, service }: Pick<Init, 'database' | 'service'>,
+  written: number,
+): string | null {
+  const { version } = service;
   const floor = floorIn(database, version);
-  const release = `version ${version} of the service`;
-  if (floor.version >= version) return `${release} cannot be undone, because ${floor.reason}`;
+  const isBarred = written < Math.min(version, floor.version);
+  if (isBarred && floor.version >= version) return `cannot be undone, because ${floor.reason}`;
   const homed = service.recording.homes.addedTo(database);
-  return homed === null
-    ? `${release} can be undone: start version ${Math.max(written, floor.version)} again`
-    : `${release} cannot be undone once every member runs it, because it gives ${homed} a home`;
+  if (homed !== null)
+    return `cannot be undone once every member runs it, because it gives ${homed} a home`;
+  return isBarred
+    ? `can be undone only to version ${floor.version}, because ${floor.reason}`
+    : null;
 }
