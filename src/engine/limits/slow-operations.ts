@@ -1,15 +1,8 @@
 /** Logs and counts the operations that block a replica for long, by name. */
 
-import { IMPORT } from '../../base/import-update.js';
 import { LIMITS } from '../../base/limits.js';
-import { ROWS } from '../../base/rows/rows-query.js';
+import { BUILT_IN_WORK } from '../../base/text/built-in-work.js';
 import type { ProblemLog } from '../../platform/runtime/problem-log.js';
-
-/** No index and no limit of the service changes these operations. */
-const BUILT_IN_WORK = new Map([
-  [ROWS.name, { what: "reading a device's scope", remedy: 'divide the scope into smaller ones' }],
-  [IMPORT.name, { what: 'a batch of an import', remedy: 'import at a quiet time' }],
-]);
 
 export class SlowOperations {
   /** Runs that ended by themselves after `slowMs` or more. */

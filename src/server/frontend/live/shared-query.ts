@@ -5,6 +5,7 @@
 
 import { ERROR_CODES } from '../../../base/errors.js';
 import { LIMITS } from '../../../base/limits.js';
+import { BUILT_IN_WORK } from '../../../base/text/built-in-work.js';
 import type { TrackedAnswer, TrackedFailure } from '../../../frontend/events.js';
 import type { Scheduler, TimerHandle } from '../../../platform/ports/scheduler.js';
 import type { LinkId } from '../../../platform/runtime/links.js';
@@ -157,8 +158,13 @@ export class SharedQuery {
     for (const [watcher, asked] of this.#waiting) {
       if (nowMs < asked.patientUntilMs) continue;
       this.#waiting.delete(watcher);
-      const cause = `too many watches of ${this.operation} wait for the replicas`;
-      this.#refuse(asked, `${cause}; check their status, add an index, or try again`);
+      const builtIn = BUILT_IN_WORK.get(this.operation);
+      const cause =
+        builtIn === undefined
+          ? `too many watches of ${this.operation} wait for the replicas`
+          : `${builtIn.what} waits too long for the replicas`;
+      const remedy = `check their status, ${builtIn?.remedy ?? 'add an index'}, or try again`;
+      this.#refuse(asked, `${cause}; ${remedy}`);
     }
   }
 

@@ -1,5 +1,6 @@
 /** Counts the runs of watched queries that follow a whole table, and logs each such query once, with its remedy. */
 
+import { BUILT_IN_WORK } from '../../../base/text/built-in-work.js';
 import { SPARE_NAMES } from '../../../engine/spare/index.js';
 import type { WholeTableRead } from '../../../platform/ports/database.js';
 import type { EventSink } from '../../../platform/ports/event-sink.js';
@@ -30,7 +31,10 @@ export class WholeTableReads {
     const known = this.#counts.get(key);
     if (known !== undefined) return void known.runs++;
     this.#counts.set(key, { operation, table, runs: 1 });
-    const cost = `the watched query ${operation} runs again after every change of the table ${table}`;
+    const again = `runs again after every change of the table ${table}`;
+    const builtIn = BUILT_IN_WORK.get(operation);
+    if (builtIn !== undefined) return this.#sink.say('detail', `${builtIn.what} ${again}`);
+    const cost = `the watched query ${operation} ${again}`;
     const columns = helpfulIndex();
     if (columns.length > 0)
       this.#sink.say(

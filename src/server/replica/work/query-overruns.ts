@@ -3,6 +3,7 @@
 import { HearsayError } from '../../../base/errors.js';
 import { isAboutTime } from '../../../engine/limits/index.js';
 import { SQL, statementMsOf } from '../../../base/sql-query.js';
+import { BUILT_IN_WORK } from '../../../base/text/built-in-work.js';
 import type { QueryCall } from '../../../wire/messages.js';
 import { Probation, retryIn } from '../../shared/probation.js';
 import type { DryRunsInit } from './dry-runs.js';
@@ -33,14 +34,17 @@ export class QueryOverruns {
     const { scheduler, operations, limitsOf } = this.#init;
     const { operation, precondition, args } = call;
     const { fullMs, isOnProbation } = allowed;
-    const name = operation === SQL.name ? 'the statement' : operation;
+    const builtIn = BUILT_IN_WORK.get(operation);
+    const name = operation === SQL.name ? 'the statement' : (builtIn?.what ?? operation);
     const subject = `${precondition === null ? '' : 'the check of '}${name}`;
     const why = isOnProbation ? ', its limit after a recent overrun,' : '';
     const ownMs = operation === SQL.name ? statementMsOf(args) : undefined;
     const limit = ownMs === undefined ? 'limits.queryMs' : 'its queryMs';
     const time = fullMs < (ownMs ?? limitsOf(operation).queryMs) ? 'timeoutMs' : limit;
     const more = isAboutTime(what) ? time : 'limits.queryBytes';
-    const remedy = `look for an endless loop, add an index, ask for less at a time, or raise ${more}`;
+    const less =
+      builtIn?.remedy ?? 'look for an endless loop, add an index, ask for less at a time';
+    const remedy = `${less}, or raise ${more}`;
     const line = `${subject} ${what}${why} and was stopped; ${remedy}`;
     // The log omits the wait, so that repeated lines stay equal.
     operations.onStopped(operation, line);
