@@ -1,6 +1,6 @@
 /**
  * Connects a command to a running cluster. Tries the named front ends, else the cluster of a local
- * `hearsay up`, else the default address. Fails fast if no front end listens.
+ * `hearsay up` in this project, else the default address. Fails fast if no front end listens.
  */
 
 import { resolve } from 'node:path';
@@ -23,6 +23,7 @@ import { BUILT_IN_NAMES, unknownService } from '../../services/names.js';
 import { parseUrl, URL_FORM, webSocketUrl } from '../../platform/transport/address.js';
 import { errorText, exitStatusOf } from './errors.js';
 import { firstPortsOf } from './ports.js';
+import { projectFolderOf } from './project-folder.js';
 import type { RunningCluster } from './running-clusters.js';
 import type { Surroundings } from './surroundings.js';
 
@@ -229,9 +230,10 @@ async function findLocalCluster(
 ): Promise<Found> {
   const service = wanted.service;
   const data = wanted.data === null ? null : resolve(wanted.data);
-  const meant = here.filter(
+  const matching = here.filter(
     (each) => (service ?? each.service) === each.service && (data ?? each.data) === each.data,
   );
+  const meant = data === null ? matching.filter((each) => !isOfOtherProject(each)) : matching;
   const answers = await Promise.all(
     meant.map(({ frontends }) => probeFrontends(frontends, [], world)),
   );
@@ -243,6 +245,12 @@ async function findLocalCluster(
     const why = `the cluster of ${starting.service} that was started here does not answer yet`;
     return { kind: 'starting', why };
   }
+  // The default address must not lead to such a cluster either.
+  const other = matching.find(
+    ({ frontends }) =>
+      service !== null || frontends.length === 0 || frontends.includes(defaultFrontend(world)),
+  );
+  if (other !== undefined) throw otherProjectError(other);
   if (service === null && data === null)
     return probeFrontends([defaultFrontend(world)], here, world);
   const words = [
@@ -251,6 +259,22 @@ async function findLocalCluster(
   ].join(' ');
   const why = `no cluster runs here with ${words}; "hearsay up ${words}" starts one`;
   return { kind: 'nobody', why };
+}
+
+/** A command outside any project may take every cluster. */
+function isOfOtherProject({ projects = [] }: RunningCluster): boolean {
+  const own = projects.length === 0 ? null : projectFolderOf('.');
+  return own !== null && !projects.includes(own);
+}
+
+function otherProjectError({
+  service,
+  frontends: [url],
+  projects = [],
+}: RunningCluster): HearsayError {
+  const cause = `the running cluster of ${service} belongs to the project in ${projects.at(-1)}`;
+  const remedy = `start this project's cluster with "hearsay up", or choose that one with --frontend ${url ?? 'URL'}`;
+  return new HearsayError('INVALID', `${cause}; ${remedy}`);
 }
 
 /** Among several running clusters, prefers the one at the default address. */

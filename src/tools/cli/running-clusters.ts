@@ -13,6 +13,8 @@ export interface RunningCluster {
   readonly data: string | null;
   /** URLs of the front ends. Empty while the cluster starts. */
   readonly frontends: readonly string[];
+  /** The projects of the launcher's folder and of the service's file. Empty or absent if neither is in a project. */
+  readonly projects?: readonly string[];
 }
 
 /** Cannot clash with a service's folder, because service names have no dot. */
@@ -68,13 +70,15 @@ const runningFolder = (): string | null => orElse(() => userData(FOLDER), null);
 
 function readNote(file: string): RunningCluster[] {
   try {
-    const { service, data, frontends } = JSON.parse(readFileSync(file, 'utf8')) as RunningCluster;
+    const note = JSON.parse(readFileSync(file, 'utf8')) as RunningCluster;
+    const { service, data, frontends, projects = [] } = note;
     const isValid =
       typeof service === 'string' &&
       (data === null || typeof data === 'string') &&
-      Array.isArray(frontends) &&
-      frontends.every((url) => typeof url === 'string');
-    return isValid ? [{ service, data, frontends }] : [];
+      [frontends, projects].every(
+        (list) => Array.isArray(list) && list.every((each) => typeof each === 'string'),
+      );
+    return isValid ? [note] : [];
   } catch {
     return [];
   }

@@ -47,6 +47,7 @@ import { Notices, showingProgress } from '../cli/notices.js';
 import { loadService, sqlWarnings } from '../service-file/own-service.js';
 import { isServiceFile } from '../../server/service-flags.js';
 import { firstPortsOf, PortClaims } from '../cli/ports.js';
+import { projectFolderOf } from '../cli/project-folder.js';
 import { ClusterNote } from '../cli/running-clusters.js';
 import type { Surroundings } from '../cli/surroundings.js';
 import { jobNamesOf, openJobs } from '../jobs/open-jobs.js';
@@ -257,6 +258,7 @@ class Launch {
   readonly #firstPorts: ReturnType<typeof firstPortsOf>;
   readonly #ports = new PortClaims();
   readonly #note = new ClusterNote();
+  readonly #projects: readonly string[];
   readonly #notices: Notices;
   readonly #interrupted: Promise<'interrupted'>;
   readonly #stopReporting: () => void;
@@ -274,6 +276,8 @@ class Launch {
     this.#options = options;
     this.#surroundings = surroundings;
     this.#service = service;
+    const paths = isServiceFile(options.service) ? ['.', options.service] : ['.'];
+    this.#projects = paths.flatMap((path) => projectFolderOf(path) ?? []);
     this.#firstPorts = firstPortsOf(surroundings.environment);
     this.#importFrom = options.importFrom === null ? null : resolve(options.importFrom);
     this.#interrupted = interruption(surroundings);
@@ -284,11 +288,15 @@ class Launch {
     );
   }
 
+  #writeNote(service: string, frontends: readonly string[]): Promise<boolean> {
+    return this.#note.write({ service, data: this.#data, frontends, projects: this.#projects });
+  }
+
   async claimFolders(): Promise<void> {
     const data = await dataFolder(this.#options, this.#service, this.#notices.say);
     this.#data = data;
     if (data !== null) this.#unlock = await lockDataFolder(data);
-    await this.#note.write({ service: this.#service.name, data, frontends: [] });
+    await this.#writeNote(this.#service.name, []);
     if (data === null && this.#importFrom !== null)
       this.#scratch = await mkdtemp(join(tmpdir(), 'hearsay-import-'));
   }
@@ -325,7 +333,7 @@ class Launch {
     void this.#interrupted.then(() => this.#surroundings.onEndSignal(() => cluster.runner.kill()));
     const frontends = await this.#race(cluster.start());
     if (frontends === 'interrupted') return null;
-    await this.#note.write({ service: service.name, data: this.#data, frontends });
+    await this.#writeNote(service.name, frontends);
     await this.#removeScratch();
 
     this.#activity = () => `retiring ${plan.surplus.join(', ')} …`;
@@ -443,8 +451,7 @@ class Launch {
       scheduler: this.#surroundings.scheduler,
       say: this.#notices.say,
       planFor: this.#planFor,
-      onRestarted: (name) =>
-        this.#note.write({ service: name, data, frontends: this.#cluster?.urls ?? [] }),
+      onRestarted: (name) => this.#writeNote(name, this.#cluster?.urls ?? []),
     });
   }
 }

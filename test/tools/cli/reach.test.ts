@@ -3,6 +3,7 @@
 import { expect } from 'chai';
 import { HearsayError } from '../../../src/base/errors.js';
 import { type ClusterChoice, reach } from '../../../src/tools/cli/reach.js';
+import { projectFolderOf } from '../../../src/tools/cli/project-folder.js';
 import { settle } from './fake-parts.js';
 import { FakeSurroundings } from './fake-surroundings.js';
 
@@ -42,6 +43,24 @@ describe('finding the cluster that a command is for', () => {
     world.clusters = [FOOD];
     expect(await found(ANY)).to.deep.equal(FOOD.frontends);
     expect(world.stderr.text).to.equal('');
+  });
+
+  it("takes its own project's cluster, and another project's only by its address or data", async () => {
+    const other = { ...MOVIES, projects: ['/projects/other'] };
+    const own = { ...OTHER, projects: ['/launcher', projectFolderOf('test') ?? expect.fail()] };
+    for (const wanted of [ANY, { service: 'movies' }]) {
+      world.clusters = [other, own];
+      expect(await found(wanted)).to.deep.equal(own.frontends);
+      for (const frontends of [other.frontends, []]) {
+        world.clusters = [{ ...other, frontends }];
+        expect(String(await found(wanted))).to.contain('belongs to the project in /projects/other');
+      }
+    }
+    world.clusters = [other];
+    for (const wanted of [{ data: other.data }, { frontends: other.frontends }])
+      expect(await found(wanted)).to.deep.equal(other.frontends);
+    world.clusters = [{ ...FOOD, projects: other.projects }];
+    expect(await found(ANY)).to.deep.equal([USUAL]);
   });
 
   it('takes the usual address where none is known to run here', async () => {
