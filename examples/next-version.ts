@@ -1,5 +1,5 @@
 /**
- * Version 2 of guests.ts adds the size of each party. A new column needs only an empty migration.
+ * Version 2 of guests.ts adds the size of each party. A new column needs no migration.
  * own-service.ts tests that both versions agree during a rolling upgrade.
  *
  *     hearsay up --service dist/examples/next-version.js
@@ -14,7 +14,6 @@ const PARTY = z.int().min(1).max(9).describe('a whole number from 1 to 9');
 export const guests = defineService({
   name: 'guests',
   version: 2,
-  migrations: { 2: '' },
   tables: { guests: { key: { guest: GUEST }, columns: { party: PARTY.default(1) } } },
   queries: {
     list: {

@@ -17,7 +17,7 @@ describe('the gaps in the rows of another version', () => {
       return [markOfName(table, column), version] as const;
     });
     expect(history.steps).to.have.length(5);
-    expect(history).to.deep.include({ knownAfter: 2, moved: Object.fromEntries(marks) });
+    expect(history).to.deep.include({ knownAfter: 1, moved: Object.fromEntries(marks) });
   });
 
   it('concern a statement that names the column, or takes all columns', () => {

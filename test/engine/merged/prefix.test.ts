@@ -339,7 +339,7 @@ describe('removal by prefix', function () {
       write(before, 4, put({ ...KEY, id: 'later' }));
       expect(withComments(COMMENTS).schemaHash).not.to.equal(before.service.schemaHash);
       expect(() => withComments(COMMENTS).bringForward(before.db)).to.throw(
-        "requires `version: 2` and `migrations: { 2: '' }`",
+        'requires `version: 2`\n',
       );
       const open = new OpenService(withComments(COMMENTS, 2), before.db);
       open.service.bringForward(open.db);

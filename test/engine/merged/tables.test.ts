@@ -363,7 +363,7 @@ describe('the migration of a merged table', () => {
 
   it('refuses changes that would lose data or let replicas diverge', async () => {
     const mistakes: Record<string, Changes> = {
-      "`migrations: { 2: '' }`": {
+      'requires `version: 2`\n': {
         ...withColumns({ due: z.int().optional() }),
         version: 1,
         migrations: {},

@@ -85,7 +85,7 @@ describe('the proposed migration', () => {
   for (const [what, [from, to, rows]] of Object.entries(changes)) {
     it(what, async () => {
       const message = String(await migrated(from, serviceOf(to)));
-      const [, version, migrations] = /requires `(.*?)` and `(.*)`\n/.exec(message) ?? [];
+      const [, version, migrations = ''] = /requires `(.*?)`(?: and `(.*)`)?\n/.exec(message) ?? [];
       const pasted = runInNewContext(`({ ${version}, ${migrations} })`) as object;
       expect(pasted, message).to.have.property('version', 2);
       expect(await migrated(from, serviceOf(to, pasted)), message).to.deep.equal(rows);
@@ -119,6 +119,9 @@ describe('the proposed migration', () => {
     const wider = sql('k TEXT, n INTEGER, m TEXT');
     const literal = "'ALTER TABLE a ADD COLUMN m TEXT'";
     expect(await migrated(SQL, serviceOf(wider, { version: 2 }))).to.contain(`{ 2: ${literal} }`);
+    expect(await migrated(MERGED, serviceOf(merged({ m: z.int() }), { version: 2 }))).to.contain(
+      `{ 2: 'ALTER TABLE "a" RENAME COLUMN "n" TO "m"' }`,
+    );
     const empty = { version: 2, migrations: { 2: '' } };
     expect(await migrated(SQL, serviceOf(wider, empty))).to.contain(`they lack ${literal}`);
   });

@@ -157,10 +157,11 @@ describe('the tables of a service', () => {
     expect(await refusal(from, to)).to.contain('uses causal and forced tables in one statement');
   });
 
-  it('need a step to each version, and steps that only change tables', () => {
+  it('need steps that lead to a version, and only change tables', () => {
     for (const [migrations, message] of [
-      [{ 2: '' }, 'the migrations of sample lead to 2: they must cover every version'],
-      [{ 1: '', 2: '', 3: '' }, 'the migrations of sample lead to 1, 2, 3'],
+      [{ 4: '' }, '`migrations` has the entry 4, and `version` is 3'],
+      [{ 1: '', 2: '', 3: '' }, '`migrations` has the entry 1'],
+      [{ 2: {} as string }, 'migration 2 must be SQL text'],
       [{ 3: 'PRAGMA foreign_keys = ON' }, 'may change tables and rows, not: PRAGMA'],
     ] as const) {
       expect(() => tables(3, FACTS, migrations)).to.throw(InvariantError, message);

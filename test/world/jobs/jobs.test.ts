@@ -294,7 +294,7 @@ describe('scheduled work', function () {
     const db = await openSqlDatabase();
     plain.createTables(db);
     expect(() => defineService({ ...inputOfService(plain), jobs: {} }).bringForward(db)).to.throw(
-      /`version: 2` and `migrations: { 2: '' }`\n {2}wanted: the table hearsayJobs, which the first job/,
+      /requires `version: 2`\n {2}wanted: the table hearsayJobs, which the first job/,
     );
     db.close();
   });

@@ -52,6 +52,7 @@ export class LoggedMigrations {
     declared: Declared,
     steps: ReadonlyMap<number, readonly string[]>,
     tables: ServiceTables,
+    oldest: number,
   ) {
     const { name, version, editionSince = version } = declared;
     assert(
@@ -59,7 +60,7 @@ export class LoggedMigrations {
       `editionSince of ${name} must be a version from 1 to ${version}`,
     );
     this.#declared = declared;
-    this.#texts = textsOf(steps);
+    this.#texts = textsOf(steps, oldest, version);
     this.#tables = tables;
     this.#statements = [...steps].flatMap(([to, all]) =>
       all.flatMap((sql, position) => (isConvert(sql) ? [] : [[to, position, sql] as const])),
@@ -171,7 +172,7 @@ export class LoggedMigrations {
   }
 
   editsIn(db: Database): string[] {
-    return editsIn(db, this.#texts, this.#declared.migrations);
+    return editsIn(db, this.#texts, this.#declared.version, this.#declared.migrations);
   }
 
   #pending(db: Database, progress: ForcedProgress): MigrationStatement[] {

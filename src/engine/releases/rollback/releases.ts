@@ -51,6 +51,8 @@ export function floorIn(db: Database, written: number): VersionFloor {
 interface ReleasesInit {
   readonly service: string;
   readonly version: number;
+  /** The oldest version that can be migrated. */
+  readonly oldest: number;
   /** The statements of each migration. */
   readonly steps: ReadonlyMap<number, readonly string[]>;
   readonly tables: MergedTables;
@@ -114,8 +116,7 @@ export class Releases {
   }
 
   #noteFloor(db: StateDatabase, loosened: VersionFloor | null): void {
-    const { version, steps } = this.#init;
-    const oldest = version - steps.size;
+    const { version, oldest, steps } = this.#init;
     const floor = highestOf(
       readNote(db, FLOOR_NOTE) as NotedFloor | null,
       { version: oldest, reason: `the migrations begin at version ${oldest}` },
