@@ -17,11 +17,14 @@ export type { Cluster, ClusterOptions } from './tools/cluster/api.js';
 export { connect } from './client/connect.js';
 export * from './client/exports.js';
 export type {
-  Database,
   SqlRow,
   SqlValue,
   StateDatabase,
 } from './platform/ports/database.js';
+export type {
+  SearchOptions,
+  ServiceDatabase as Database,
+} from './engine/contract/service-database.js';
 export type { SeedSource } from './imports/cells/records.js';
 export type { RecordOptions } from './platform/ports/source.js';
 export type { Source, SourceRow } from './platform/ports/source.js';

@@ -5,7 +5,14 @@
  * @module
  */
 
-import type { Compilable, QueryCreator, Selectable, Simplify } from 'kysely';
+import {
+  type AliasedExpression,
+  type Compilable,
+  type QueryCreator,
+  type Selectable,
+  type Simplify,
+  sql,
+} from 'kysely';
 import { assert } from './base/assert.js';
 import type { NoTables, Schema } from './engine/contract/contract.js';
 import type { TableDefinitions } from './engine/contract/table-definition.js';
@@ -30,9 +37,23 @@ export interface TypedTables<Tables extends TableDefinitions, Sql extends Schema
   readonly all: <Row>(db: Database, statement: Compilable<Row>) => Simplify<Row>[];
   /** Like `all`, but returns the first row, or undefined if there is none. */
   readonly get: <Row>(db: Database, statement: Compilable<Row>) => Simplify<Row> | undefined;
+  /**
+   * Stands for the rows of a table that have all `words`, as in `kysely.selectFrom(search('notes', words))`. The best rows have the
+   * lowest `search_rank`. The rows go by the table's name, or by `alias`.
+   */
+  readonly search: <Name extends SearchedNames<Tables>, Alias extends string = Name>(
+    table: Name,
+    words: string,
+    alias?: Alias,
+  ) => AliasedExpression<Found<KyselyTables<Tables, Sql>, Name>, Alias>;
   /** Runs an INSERT, UPDATE or DELETE, and returns the number of changed rows. */
   readonly run: (db: Database, statement: Compilable) => number;
 }
+
+type SearchedNames<Tables> = string &
+  { [Name in keyof Tables]: 'search' extends keyof Tables[Name] ? Name : never }[keyof Tables];
+
+type Found<All, Name> = Selectable<All[Name & keyof All]> & { search_rank: number };
 
 type TablesOf<Builder> = Builder extends QueryCreator<infer Tables> ? Tables : never;
 
@@ -57,6 +78,8 @@ export function withKysely<
       readRows(db, statement, declared, 'all') as Simplify<Row>[],
     get: <Row>(db: Database, statement: Compilable<Row>) =>
       readRows(db, statement, declared, 'first')[0] as Simplify<Row> | undefined,
+    search: (table, words, alias) =>
+      sql<never>`search(${sql.table(table)}, ${words})`.as((alias ?? table) as never),
     run: changeRows,
   };
 }

@@ -63,6 +63,8 @@ export const LIMITS = {
    * KiB is silent. Beyond: TOO_LARGE.
    */
   sqlTokens: 2000,
+  /** Characters in the words of one search. Beyond: TOO_LARGE. */
+  searchLength: 1000,
   /**
    * Wildcards in a LIKE or GLOB pattern, on a longer text. The stack ends after about 4,000. Beyond: the statement
    * fails.

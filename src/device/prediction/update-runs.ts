@@ -6,7 +6,13 @@
 import { HearsayError } from '../../base/errors.js';
 import { isContainer, isSame } from '../../base/json/same-values.js';
 import { orElse } from '../../base/or-else.js';
-import { applyContextOf, atTime, during, GeneratedValues } from '../../engine/for-devices.js';
+import {
+  applyContextOf,
+  atTime,
+  during,
+  GeneratedValues,
+  type ServiceDatabase,
+} from '../../engine/for-devices.js';
 import { pathsFilled } from '../../offline/filled-arguments.js';
 import type { TabContext } from '../../offline/context.js';
 import type { StoredCall, StoredUpdate } from '../../offline/log/state.js';
@@ -14,7 +20,6 @@ import type { Stamp } from '../../timestamp/stamp.js';
 import { type Arguments, copyArguments } from '../../wire/arguments.js';
 import { isMarked, withMark, withoutMark } from '../../wire/random-mark.js';
 import { shownTimeOf } from '../compat/untimed-updates.js';
-import type { Database } from '../../platform/ports/database.js';
 import { runsOf } from './forced-prediction.js';
 import { isCheckedCausal, type LocalUpdate } from './local-update.js';
 import {
@@ -142,7 +147,7 @@ export class UpdateRuns {
     const { id } = update;
     const { tables, check, definition, logsCall } = this.#local;
     const timeMs = sent && this.#runsAtWriteTime(update) ? sent.physicalMs : update.timeMs;
-    const apply = (db: Database): unknown => {
+    const apply = (db: ServiceDatabase): unknown => {
       const args = atTime(timeMs, id, () => check.parse(copyArguments(withoutMark(update.args))));
       const stamp = sent ? stampTextOf(update, args, user, sent) : provisionalStampOf(update);
       const calledAtMs = this.#runsAtWriteTime(update) ? undefined : timeMs;

@@ -1,7 +1,7 @@
 /** Merged tables as a service's author declares and writes them. */
 
 import type { z } from 'zod';
-import type { Database } from '../../platform/ports/database.js';
+import type { ServiceDatabase } from './service-database.js';
 
 type Columns = Readonly<Record<string, z.ZodType>>;
 
@@ -27,6 +27,8 @@ export interface TableDefinition {
   readonly counters?: readonly string[];
   /** The columns of each index. */
   readonly indexes?: readonly (readonly string[])[];
+  /** The text columns in which `db.search` looks. Earlier ones weigh more. A change needs no new version. */
+  readonly search?: readonly string[];
   /** The leading key columns by which `removeAll` may select rows, as in `[['tenant'], ['tenant', 'ticket']]`. */
   readonly removeBy?: readonly (readonly string[])[];
   /** With `'forced'`, only forced updates and `seed` write the table, so its writes never race. @default 'causal' */
@@ -185,7 +187,8 @@ type Removable<Name, Read> = [Read] extends [never]
  * The database of `apply` and of `seed`, in a service with merged tables. Only a forced update can remove from the tables `Read`.
  * All methods have the same type parameters, so that a program can choose among them at run time.
  */
-export interface MergedDatabase<Tables extends TableDefinitions, Read = never> extends Database {
+export interface MergedDatabase<Tables extends TableDefinitions, Read = never>
+  extends ServiceDatabase {
   /** Creates a row, or replaces all its columns. An omitted column gets its default. Counters keep their values. */
   put<Name extends keyof Tables, _InKey = unknown, Seen = unknown>(
     table: Name,
@@ -263,5 +266,5 @@ type CausalDatabase<Tables extends TableDefinitions> = [
 type Unwritable = { readonly key: { 'only a forced update may write this table': z.ZodNever } };
 
 export type DatabaseWith<Tables extends TableDefinitions> = [keyof Tables] extends [never]
-  ? Database
+  ? ServiceDatabase
   : MergedDatabase<Tables>;

@@ -20,6 +20,7 @@ import { functionOf, type Instruction } from '../sql/program.js';
 import { quoted, RESERVED_PREFIX, tokensOf } from '../sql/schema.js';
 import { isTableFunction, ownersOf, READING_VERBS } from './statement-guard.js';
 import { piecesOf } from '../sql/syntax.js';
+import { RANK_FUNCTION } from '../merged/search/names.js';
 
 /** The root page of `sqlite_schema`. */
 const SCHEMA_ROOT = 1;
@@ -44,6 +45,7 @@ type TypeOf = (table: string, column: string) => string | undefined;
 interface Declarations {
   readonly declaredTypeOf?: TypeOf;
   readonly datetimeTables?: readonly DatetimeTable[];
+  readonly withPlainSearches?: (sql: string) => string;
 }
 
 const UTF8 = new TextEncoder();
@@ -55,7 +57,7 @@ export function answerSql(
   db: StateDatabase,
   visibleState: readonly string[],
   args: Readonly<Record<string, unknown>>,
-  { declaredTypeOf, datetimeTables = [] }: Declarations = {},
+  { declaredTypeOf, datetimeTables = [], withPlainSearches = (sql) => sql }: Declarations = {},
 ): SqlAnswer {
   const { sql, queryMs, onlyRewrite, ...others } = args;
   if (Object.keys(others).length > 0 || !(sql === undefined || typeof sql === 'string'))
@@ -71,7 +73,10 @@ export function answerSql(
   const { written, wantsPlan } = soleStatementIn(sql, tables);
   const live = new LiveRows(visibleState, tables);
   const statement = live.restrict(
-    withHint(() => comparingInstants(db, written, [], datetimeTables).sql, ownWording),
+    withHint(
+      () => comparingInstants(db, withPlainSearches(written), [], datetimeTables).sql,
+      ownWording,
+    ),
   );
   const program: Instruction[] = [];
   withHint(
@@ -152,7 +157,7 @@ function tablesReadBy(
     if (
       UNSETTLED_FUNCTIONS.has(name) ||
       UNPORTABLE_FUNCTIONS.has(name) ||
-      (name.startsWith('hearsay_') && name !== AS_TIME)
+      (name.startsWith('hearsay_') && name !== AS_TIME && name !== RANK_FUNCTION)
     )
       throw invalid(`${name} is not available, because its result could differ between replicas`);
     if (opcode === 'VOpen' && !isTableFunction(db, step)) {

@@ -25,12 +25,13 @@ import type { Plan } from './plan.js';
 import { withScheduling } from './schedule.js';
 import { dueRows, isPaused, heldRow, type JobsDatabase, resumedNote, rowAt } from './table.js';
 import { found, type Targets } from './targets.js';
+import type { ServiceDatabase } from '../contract/service-database.js';
 
 const NOTHING_CLAIMED: Claim = { lease: '', jobs: [], hasBacklog: false };
 
 const query = <Shape extends z.ZodRawShape>(
   shape: Shape,
-  run: (db: Database, args: z.output<z.ZodObject<Shape>>) => unknown,
+  run: (db: ServiceDatabase, args: z.output<z.ZodObject<Shape>>) => unknown,
 ): Query => ({ about: '', anonymous: true, args: z.object(shape), run }) as Query;
 
 const update = <Shape extends z.ZodRawShape>(

@@ -8,8 +8,10 @@ import { type Held, JOBS_TABLE } from '../../base/jobs.js';
 import type { Database } from '../../platform/ports/database.js';
 import type { TableDefinition } from '../contract/table-definition.js';
 import type { TableWriter } from '../merged/table-writer.js';
+import type { ServiceDatabase } from '../contract/service-database.js';
 
-export type JobsDatabase = Database & Pick<TableWriter, 'put' | 'patch' | 'remove' | 'removeAll'>;
+export type JobsDatabase = ServiceDatabase &
+  Pick<TableWriter, 'put' | 'patch' | 'remove' | 'removeAll'>;
 
 /** A failed `cron` keeps a due time, which is that of its next run. */
 export const STATES = ['running', 'waiting', 'failed'] as const;

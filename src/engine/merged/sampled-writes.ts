@@ -64,7 +64,9 @@ export function writesOnSamples(
     return variant % 2 === 0 ? [{} as never] : [];
   };
   const db = {
-    ...{ all: rows, get: () => rows()[0] },
+    all: rows,
+    get: () => rows()[0],
+    search: rows,
     run: (): number => {
       onRun?.();
       return rows().length;

@@ -1,7 +1,7 @@
 /** Finds the missing row that an update with `logs: 'call'` would edit, or the forced table that it would write (rules N9, N11). Also finds a refusal that it would drop, a mistake in its SQL, a misread row, a datetime that is too long, and a counter that could wrap. */
 
 import { assert } from '../../base/assert.js';
-import type { Database, StateDatabase } from '../../platform/ports/database.js';
+import type { StateDatabase } from '../../platform/ports/database.js';
 import { overflowIn } from '../merged/counter-range.js';
 import type { MergedTables } from '../merged/tables.js';
 import type { MergedWrite } from '../merged/write.js';
@@ -10,6 +10,7 @@ import { droppedBy, forecastOf, type Run } from './call-forecast.js';
 import { missingIn, missingParentIn, needsIn } from './needed-rows.js';
 import { forcedWriteIn } from './recorder.js';
 import { StatementRecorder } from './statements.js';
+import type { ServiceDatabase } from '../contract/service-database.js';
 
 /** An `optional` stage only seeks a mistake of the service. So a call that is too slow for that stage passes. */
 export type CheckStage = 'required' | 'optional';
@@ -21,7 +22,7 @@ export interface CheckedCall {
   /** Returns a mistake that the guard has found in a statement of `apply`. */
   readonly mistake: () => string | undefined;
   /** Must see the same time and random numbers in each run. */
-  readonly apply: (db: Database) => unknown;
+  readonly apply: (db: ServiceDatabase) => unknown;
   readonly onStage: (stage: CheckStage) => void;
 }
 

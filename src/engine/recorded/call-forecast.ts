@@ -9,8 +9,9 @@ import type { LentDatabase } from '../guard/statement-guard.js';
 import { TableWriter } from '../merged/table-writer.js';
 import type { MergedTables } from '../merged/tables.js';
 import type { MergedWrite } from '../merged/write.js';
+import type { ServiceDatabase } from '../contract/service-database.js';
 
-type Apply = (db: Database) => unknown;
+type Apply = (db: ServiceDatabase) => unknown;
 
 export interface Run {
   readonly writes: readonly MergedWrite[];
@@ -34,7 +35,7 @@ const OTHER_OUTCOMES = [0, 1_000_000, NOT_RUN];
  * Returns the refusal in spite of which the execution would write, or null. Returns undefined if `apply` throws or returns
  * a refusal, which the execution undoes and reports.
  */
-export function droppedBy(apply: Apply, db: Database): string | null | undefined {
+export function droppedBy(apply: Apply, db: ServiceDatabase): string | null | undefined {
   let hasPassed = false;
   try {
     const outcome = orRefusal(() => void (hasPassed = !isRefusal(apply(db))));

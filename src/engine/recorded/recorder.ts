@@ -9,6 +9,7 @@ import { ReturnedRefusal } from '../contract/returned-values.js';
 import { TableWriter } from '../merged/table-writer.js';
 import type { MergedTables } from '../merged/tables.js';
 import type { MergedWrite } from '../merged/write.js';
+import type { ServiceDatabase } from '../contract/service-database.js';
 
 class Recorder extends TableWriter implements Database {
   /** Set by a statement, even if `apply` catches the error. */
@@ -46,7 +47,7 @@ export function forcedWriteIn(operation: string, writes: readonly MergedWrite[])
 export function writesOf(
   tables: MergedTables,
   operation: string,
-  apply: (db: Database) => unknown,
+  apply: (db: ServiceDatabase) => unknown,
 ): MergedWrite[] {
   const writes: MergedWrite[] = [];
   let isOpen = true;

@@ -70,7 +70,7 @@ const wordsIn = (pieces: Term): Piece[] =>
   pieces.flatMap((piece) => (piece.word === '(' ? wordsIn(piece.inside) : piece));
 
 /** Numbers parameters as SQLite does. */
-function numbersOf(parameters: Term, sql: string): Map<Piece, number> {
+export function numbersOf(parameters: Term, sql: string): Map<Piece, number> {
   const byName = new Map<string, number>();
   let highest = 0;
   return new Map(

@@ -6,6 +6,7 @@
 import type { Database, Growth } from '../../platform/ports/database.js';
 import { PREFIX_TOMBSTONE, RECENT_WRITES } from '../merged/recent-writes.js';
 import type { SqlConnection } from './sql-connection.js';
+import { isWordIndexTable } from '../merged/search/index-tables.js';
 
 const COUNT = 'hearsay_count_growth';
 const COUNT_PREFIX = 'hearsay_count_prefix';
@@ -35,6 +36,8 @@ export class GrowthMeter {
     connection.create_function(COUNT_PREFIX, (_rows, bytes) => void (this.#prefixBytes += bytes));
     const tables = database.all<{ tableName: string; columnNames: string }>(COLUMNS);
     for (const { tableName, columnNames } of tables) {
+      // The note of a removed row must not count as growth.
+      if (isWordIndexTable(tableName)) continue;
       const columns = JSON.parse(columnNames) as string[];
       const [added, removed] = [sizeOf('new', columns), sizeOf('old', columns)];
       const newRow = `${COUNT}(1, ${added})`;

@@ -28,11 +28,11 @@ export interface InstantModule {
   readonly _sqlite3_result_error: (context: number, at: number, bytes: number) => void;
 }
 
-const UTF8 = 1;
+export const UTF8 = 1;
 /** With this flag, SQLite calls a function of constants once, and not for each row. */
-const DETERMINISTIC = 0x800;
-const ANY_COUNT = -1;
-const TO_NUL = -1;
+export const DETERMINISTIC = 0x800;
+export const ANY_COUNT = -1;
+export const TO_NUL = -1;
 const COPIED = -1;
 const TYPES = { float: 2, text: 3, null: 5 };
 

@@ -47,6 +47,7 @@ import {
   UNKNOWN,
   withSource,
 } from './encodings.js';
+import { SEARCH_RANK } from '../merged/search/names.js';
 
 /** The clauses that decide a result, in any kind of statement. */
 type Clauses = OperationNode &
@@ -217,10 +218,19 @@ function withCommonTables(statement: Clauses, outer: Scope): Scope {
 
 function sourceOf(node: OperationNode, scope: Scope): Source {
   const read = AliasNode.is(node) ? node.node : node;
-  const columns = TableNode.is(read)
-    ? (scope.tables.get(nameOf(read).toLowerCase()) ?? [])
-    : columnsOf(read, scope);
+  const columnsOfTable = (table: OperationNode): Columns =>
+    scope.tables.get(nameOf(table).toLowerCase()) ?? [];
+  const searched = tableSearchedBy(read);
+  if (searched !== undefined)
+    return { name: nameOf(node), columns: [...columnsOfTable(searched), [SEARCH_RANK, NUMBER]] };
+  const columns = TableNode.is(read) ? columnsOfTable(read) : columnsOf(read, scope);
   return { name: nameOf(node), columns };
+}
+
+/** Recognizes `search` of `withKysely`, whose first parameter is `sql.table`. */
+function tableSearchedBy(node: OperationNode): OperationNode | undefined {
+  const table = RawNode.is(node) && node.sqlFragments[0] === 'search(' && node.parameters[0];
+  return table && RawNode.is(table) ? table.parameters[0] : undefined;
 }
 
 function selectedBy(node: OperationNode, own: readonly Source[], scope: Scope): Columns {

@@ -32,7 +32,7 @@ import {
 } from '../../server/storage/backup-file.js';
 import type { Selection } from '../../server/shared/selected-rows.js';
 import { SPARE_NAMES, SPARE_ROWS } from '../../engine/spare/index.js';
-import { RECENT_WRITES } from '../../engine/merged/index.js';
+import { isWordIndexTable, RECENT_WRITES } from '../../engine/merged/index.js';
 import { openImage } from '../../engine/sqlite/index.js';
 import { reasonOf } from '../../platform/files/remedies.js';
 import { toggle } from '../../platform/flags/options.js';
@@ -350,7 +350,7 @@ export const tablesIn = (database: StateDatabase): readonly string[] =>
        WHERE type = 'table' AND name NOT LIKE 'sqlite\\_%' ESCAPE '\\' ORDER BY name`,
     )
     .map(({ name }) => name)
-    .filter((name) => !INNER_TABLES.includes(name));
+    .filter((name) => !INNER_TABLES.includes(name) && !isWordIndexTable(name));
 
 function rowsOf(database: StateDatabase): Readonly<Record<string, number>> {
   const entries = tablesIn(database).map((name) => {

@@ -1,6 +1,7 @@
 /** Makes a state fit for other programs, which know neither hearsay's collation nor the tombstones of its built-in services. */
 
 import type { ByteSource } from '../../base/byte-source.js';
+import { wordIndexRemovalsIn } from '../../engine/merged/index.js';
 import { INSTANT, quoted } from '../../engine/sql/index.js';
 import { openPagedDatabase, ScratchStore } from '../../engine/sqlite/index.js';
 import { tombstoneRemovalsOf } from '../../services/csv/exports.js';
@@ -8,7 +9,7 @@ import type { DiskTransfer } from '../cli/transfer.js';
 
 const INDEXES = "SELECT name, sql FROM sqlite_schema WHERE type = 'index' AND sql IS NOT NULL";
 
-/** Returns the state without those tombstones, and without its indexes of datetimes. The result is readable until the transfer ends. */
+/** Returns the state without those tombstones, its word indexes and its indexes of datetimes. The result is readable until the transfer ends. */
 export async function portableImage(
   service: string,
   image: ByteSource,
@@ -22,6 +23,7 @@ export async function portableImage(
       service,
       indexes.map(({ name }) => name),
     ),
+    ...wordIndexRemovalsIn(database),
     // Another SQLite could not change or check a table whose index names an unknown collation.
     ...indexes.flatMap(({ name, sql }) =>
       sql.includes(INSTANT) ? `DROP INDEX ${quoted(name)}` : [],

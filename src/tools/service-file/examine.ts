@@ -19,7 +19,10 @@ export async function examine(service: Service, compiled: CompiledService): Prom
   try {
     service.createTables(database);
     return {
-      warnings: [...quotedTextInSchema(database), ...statementWarnings(compiled, database)],
+      warnings: [
+        ...quotedTextInSchema(database),
+        ...statementWarnings(compiled, database, service),
+      ],
       tables: database.export(),
     };
   } finally {

@@ -10,6 +10,7 @@ import { runInNewContext } from 'node:vm';
 import { thrownText } from '../../base/errors.js';
 import { COMMENT_BEFORE_SEMICOLON, PARAMETERS_AS_LIST } from '../../compat/stored-errors.js';
 import type { Database } from '../../platform/ports/database.js';
+import type { Service } from '../../engine/service/define.js';
 import {
   hasWord,
   misnumberedParameterIn,
@@ -48,6 +49,8 @@ const SQL = /^\s*(?:SELECT|WITH|VALUES|INSERT|UPDATE|DELETE|REPLACE)\s/;
 /** The database counts the parameters only after SQLite has accepted the statement. */
 const LACKS_PARAMETERS = /^expected \d+ parameters/;
 
+type Searching = Pick<Service, 'withPlainSearches'>;
+
 interface FoundStatement {
   readonly sql: string;
   /** The index of the call in the compiled code. */
@@ -56,14 +59,18 @@ interface FoundStatement {
 }
 
 /** Returns a warning for each mistake in a constant statement. `db` has the service's tables. */
-export function statementWarnings(compiled: CompiledService, db: Database): string[] {
+export function statementWarnings(
+  compiled: CompiledService,
+  db: Database,
+  service: Searching,
+): string[] {
   const { code } = compiled;
   const sourceOf = sourceFinder(compiled);
   const found = [...sqlCalls(code), ...tableCalls(code)];
   return found
     .sort((one, other) => one.index - other.index)
     .flatMap((statement) => {
-      const faults = faultsOf(db, statement);
+      const faults = faultsOf(db, service, statement);
       if (faults.length === 0) return [];
       const lines = code.slice(0, statement.index).split('\n');
       const source = sourceOf(lines.length, (lines.at(-1) ?? '').length + 1);
@@ -73,7 +80,14 @@ export function statementWarnings(compiled: CompiledService, db: Database): stri
     });
 }
 
-function faultsOf(db: Database, { sql: written, hasNamedParameters }: FoundStatement): string[] {
+function faultsOf(db: Database, service: Searching, found: FoundStatement): string[] {
+  const { hasNamedParameters } = found;
+  let written: string;
+  try {
+    written = service.withPlainSearches(found.sql);
+  } catch (error) {
+    return [faultIn(error)];
+  }
   const sql = withoutEnding(written);
   const error = errorOf(db, sql);
   if (error !== null) return [error];
@@ -87,12 +101,14 @@ function faultsOf(db: Database, { sql: written, hasNamedParameters }: FoundState
   ];
 }
 
+const faultIn = (error: unknown): string => thrownText(error).replace(/[,;] in SQL: [^]*/, '');
+
 function errorOf(db: Database, sql: string): string | null {
   try {
     db.all(`EXPLAIN ${sql}`);
     return null;
   } catch (error) {
-    const fault = thrownText(error).replace(/, in SQL: [^]*/, '');
+    const fault = faultIn(error);
     return LACKS_PARAMETERS.test(fault) ? null : fault;
   }
 }

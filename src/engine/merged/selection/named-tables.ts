@@ -13,7 +13,7 @@ export interface Prepared {
 
 const AFTER_FROM = ['where', 'group', 'having', 'window', 'order', 'limit', ...COMPOUNDS];
 /** After a table, these words are no alias. */
-const NO_ALIAS = ['on', 'using', 'indexed', 'not', ';', ...JOINS, ...AFTER_FROM];
+export const NO_ALIAS = ['on', 'using', 'indexed', 'not', ';', ...JOINS, ...AFTER_FROM];
 
 const commonNamesIn = (pieces: Term): string[] =>
   pieces.filter((_, at) => commonTableAt(pieces, at) !== undefined).map(identifierOf);

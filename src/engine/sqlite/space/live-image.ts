@@ -18,6 +18,7 @@ import {
   SqliteFile,
   scrubbed,
 } from './file-format.js';
+import { isWordIndexTable } from '../../merged/search/index-tables.js';
 
 /** A sequential read fetches this much at once, since a store's round trip dominates the cost. */
 const READ_AHEAD_BYTES = 128 * 1024;
@@ -32,7 +33,7 @@ interface Original extends ByteSource {
   pagesAt?(numbers: readonly number[]): readonly Uint8Array[];
 }
 
-/** `original` must not change. The rows of `emptiedTables` are left out. */
+/** `original` must not change. The rows of `emptiedTables` and of word indexes are left out. */
 export function liveImage(original: Original, emptiedTables: readonly string[] = []): ByteSource {
   return original.length === 0 ? original : new LiveImage(original, emptiedTables);
 }
@@ -58,7 +59,7 @@ class LiveImage implements ByteSource {
     const roots = file.roots().sort((one, other) => one.page - other.page);
     let { usedCount } = file;
     for (const { page, table } of roots) {
-      if (!emptiedTables.includes(table)) continue;
+      if (!emptiedTables.includes(table) && !isWordIndexTable(table)) continue;
       this.#emptiedRoots.add(page);
       usedCount -= pagesBelow(file, page);
     }

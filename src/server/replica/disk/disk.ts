@@ -38,6 +38,7 @@ import { SelectedSnapshot } from './selected-snapshot.js';
 import { SnapshotLock } from './snapshot-lock.js';
 import { packSnapshot } from './snapshot.js';
 import { SpaceReclaimer } from './space-reclaimer.js';
+import { WordIndexer } from './word-indexer.js';
 import type { DriverPart } from '../parts.js';
 
 /** A failed `apply` causes a snapshot, but no sooner than this after the previous snapshot. */
@@ -68,6 +69,7 @@ export class ReplicaDisk implements DriverPart {
   readonly backlog: Backlog;
   readonly #snapshots: SnapshotSaver;
   readonly #reclaimer: SpaceReclaimer;
+  readonly #indexer: WordIndexer;
   readonly #history: History | null;
   #isSnapshotRequested = false;
   #lastTaken: Reflected;
@@ -176,13 +178,19 @@ export class ReplicaDisk implements DriverPart {
         if (isFull) this.#reclaimer.renewSnapshots();
       },
     });
+    const inSteps = {
+      service,
+      scheduler,
+      isDiskLow: (): boolean => (this.reserve.reading?.level ?? 'ok') !== 'ok',
+      onStep: (): void => loop.flushSoon(),
+      onFailure: (error: unknown): void => loop.fail(error),
+    };
     this.#reclaimer = new SpaceReclaimer({
-      ...{ service, scheduler, isHashing },
-      isDiskLow: () => (this.reserve.reading?.level ?? 'ok') !== 'ok',
-      onStep: () => loop.flushSoon(),
+      isHashing,
       requestSnapshot: () => this.requestSnapshot(),
-      onFailure: (error) => loop.fail(error),
+      ...inSteps,
     });
+    this.#indexer = new WordIndexer(inSteps);
   }
 
   requestSnapshot(): boolean {
@@ -261,6 +269,7 @@ export class ReplicaDisk implements DriverPart {
       this.#history?.free(this.reserve.shortfallBytes);
       this.backlog.eachSecond();
       this.#reclaimer.eachSecond();
+      this.#indexer.eachSecond();
     } catch (error) {
       this.#context.loop.fail(error);
     }
@@ -282,6 +291,7 @@ export class ReplicaDisk implements DriverPart {
   stop(): void {
     this.lock.release();
     this.#reclaimer.stop();
+    this.#indexer.stop();
     this.donor.stop();
     this.writer.stop();
   }
