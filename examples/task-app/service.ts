@@ -54,6 +54,7 @@ const { tables, kysely, all, get } = withKysely({
         // A removed task stays until it is purged, so that an undo also brings back its photo and stars.
         removed: z.boolean().default(false),
       },
+      search: ['title'],
     },
     photos: { key: { list, task: id }, columns: { photo, thumbnail }, references: [OF_TASK] },
     stars: {
@@ -117,7 +118,7 @@ export const service = defineService({
     ofList: {
       by: ['list'],
       tables: ['lists', 'members', 'tasks', 'photos', 'stars'],
-      queries: ['list', 'members'],
+      queries: ['list', 'search', 'members'],
       allow: (db, { list }, { user }) => isMember(db, list, user),
     },
     ofUser: {
@@ -171,6 +172,14 @@ export const service = defineService({
           }))
           .filter(({ removed, mayRemove }) => !removed || mayRemove);
       },
+    },
+    search: {
+      about: 'The ids of the tasks that have all words, best first',
+      args: z.object({ list, words: z.string().max(200) }),
+      run: (db, { list, words }) =>
+        db
+          .search<{ id: string }>('tasks', words, { where: { list, removed: false } })
+          .map((task) => task.id),
     },
     members: {
       about: 'The users who share a list',

@@ -284,6 +284,13 @@ describe('the application of `hearsay new --app`', () => {
     await enter('New task', 'Tea');
     await page.getByText('Offline, with 2 changes').waitFor();
     expect(await titles()).to.deep.equal(['Milk', 'Bread', 'Tea']);
+    await page.getByRole('searchbox').pressSequentially('"TÉ');
+    await page.getByLabel('Milk').waitFor({ state: 'detached' });
+    expect(await titles()).to.deep.equal(['Tea']);
+    await page.keyboard.type('x');
+    await page.getByText('No task has these words.').waitFor();
+    await page.getByRole('searchbox').clear();
+    await page.getByLabel('Milk').waitFor();
 
     await page.context().clearCookies();
     await serveBuild();

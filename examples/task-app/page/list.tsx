@@ -6,17 +6,19 @@ import { reasonIn } from './refusals.tsx';
 import { useQuery, useUpdate } from './store.ts';
 import { newId, TextForm } from './text-form.tsx';
 
-export function List({ list }: { list: string }) {
+export function List({ list, only }: { list: string; only?: readonly string[] | undefined }) {
   const { value: tasks = [], error, isMissing } = useQuery('list', { list });
   const [remove, restore] = [useUpdate('remove'), useUpdate('restore')];
   const nameOf = useNameOf();
+  const byId = new Map(tasks.map((row) => [row.id, row]));
+  const shown = only?.flatMap((id) => byId.get(id) ?? []) ?? tasks;
   return (
     <ul>
       {error && <li role="alert">{reasonIn(error.message) ?? 'This list cannot be shown.'}</li>}
       {isMissing && (
         <li role="alert">The tasks are not on this device. Connect to download them.</li>
       )}
-      {tasks.map((row) => {
+      {shown.map((row) => {
         const task = { list, id: row.id, title: row.title };
         return (
           <li key={row.id} className={row.removed ? 'removed' : undefined}>

@@ -1,10 +1,11 @@
 import { createRoot } from 'react-dom/client';
 import { Account, useUser } from './account.tsx';
 import { ignoreDoubleClicks } from './double-clicks.ts';
-import { List, NewTask } from './list.tsx';
+import { NewTask } from './list.tsx';
 import { Members, MyLists, useOpenList } from './lists.tsx';
 import { Nickname } from './nickname.tsx';
 import { Release } from './release.tsx';
+import { SearchedList } from './search.tsx';
 import { Status } from './status.tsx';
 import { StoreProvider, useQuery, useStatus } from './store.ts';
 
@@ -18,7 +19,7 @@ function Workspace() {
       <MyLists />
       {/* With these keys, a draft stays behind when another list opens. */}
       {!error && <NewTask key={`new ${list}`} list={list} />}
-      <List list={list} />
+      <SearchedList key={`tasks ${list}`} list={list} />
       {!error && <Members key={`members ${list}`} list={list} />}
     </div>
   );

@@ -129,14 +129,15 @@ export class WordIndex {
     const { rows, terms } = this.#tables;
     const before = new Set(JSON.parse(stored ?? '[]') as string[]);
     const after = new Set(foldedWordsOf(text ?? '').flatMap(termsOf));
-    db.run(`DELETE FROM ${terms} WHERE term IN (SELECT value FROM json_each(?)) AND id = ?`, [
-      JSON.stringify([...before.difference(after)]),
-      id,
-    ]);
-    db.run(`INSERT INTO ${terms} SELECT value, ?2 FROM json_each(?1)`, [
-      JSON.stringify([...after.difference(before)]),
-      id,
-    ]);
+    const runFor = (some: ReadonlySet<string>, sql: string): unknown =>
+      some.size > 0 && db.run(sql, [JSON.stringify([...some]), id]);
+    const listed = 'FROM json_each(?1)';
+    runFor(
+      before.difference(after),
+      `DELETE FROM ${terms} WHERE term IN (SELECT value ${listed}) AND id = ?2`,
+    );
+    // If the statement could fail, SQLite would first copy each page that it changes.
+    runFor(after.difference(before), `INSERT OR IGNORE INTO ${terms} SELECT value, ?2 ${listed}`);
     if (text === null) db.run(`DELETE FROM ${rows} WHERE id = ?`, [id]);
     else db.run(`UPDATE ${rows} SET terms = ? WHERE id = ?`, [JSON.stringify([...after]), id]);
   }

@@ -9,7 +9,7 @@ const TURN_MS = 5;
 const STEPS_A_TURN = 32;
 
 export interface WordIndexerInit {
-  readonly service: Pick<ServiceState, 'indexWords'>;
+  readonly service: Pick<ServiceState, 'indexWords' | 'onWritten'>;
   readonly scheduler: Pick<Scheduler, 'after' | 'monotonicMs'>;
   readonly isDiskLow: () => boolean;
   /** Called after each turn, whose changes may make a checkpoint due. */
@@ -44,6 +44,7 @@ export class WordIndexer {
       let steps = 0;
       while (steps < STEPS_A_TURN && tookMs() < TURN_MS && service.indexWords()) steps++;
       if (steps === 0) return;
+      service.onWritten(tookMs());
       this.#timer = scheduler.after(tookMs(), () => this.#takeTurn());
       onStep();
     } catch (error) {
