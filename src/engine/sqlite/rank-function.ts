@@ -20,6 +20,13 @@ export const rankBudget = { calls: Infinity };
 
 /** Returns a function that prepares a connection of this module. */
 export function rankInstaller(module: RankModule, memory: Memory): (connection: number) => void {
+  const {
+    _sqlite3_create_function_v2: createFunction,
+    _sqlite3_value_text: addressOf,
+    _sqlite3_value_bytes: lengthOf,
+    _sqlite3_result_int: returnInteger,
+    _sqlite3_result_error: fail,
+  } = module;
   const rankings = new Map<string, Ranking>();
   const name = module.stringToNewUTF8(RANK_FUNCTION);
   let bytes = new Uint8Array(0);
@@ -28,8 +35,8 @@ export function rankInstaller(module: RankModule, memory: Memory): (connection: 
     bytes.length === 0 ? (bytes = new Uint8Array(memory.buffer)) : bytes;
 
   function textOf(value: number): string {
-    const at = module._sqlite3_value_text(value) >>> 0;
-    const length = module._sqlite3_value_bytes(value);
+    const at = addressOf(value) >>> 0;
+    const length = lengthOf(value);
     return DECODER.decode(heap().subarray(at, at + length));
   }
 
@@ -43,15 +50,14 @@ export function rankInstaller(module: RankModule, memory: Memory): (connection: 
   }
 
   function rank(context: number, count: number, values: number): void {
-    if (--rankBudget.calls < 0) return module._sqlite3_result_error(context, name, TO_NUL);
+    if (--rankBudget.calls < 0) return fail(context, name, TO_NUL);
     const texts: string[] = [];
     for (let at = 0; at < count; at++) texts.push(textOf(wordAt(heap(), values + 4 * at)));
     const result = rankingOf(texts.shift() ?? '').rankOf(texts);
-    if (result !== null) module._sqlite3_result_int(context, result);
+    if (result !== null) returnInteger(context, result);
   }
 
   const code = module.addFunction(rank, 'viii');
   const flags = UTF8 | DETERMINISTIC;
-  return (connection) =>
-    void module._sqlite3_create_function_v2(connection, name, ANY_COUNT, flags, 0, code, 0, 0, 0);
+  return (connection) => void createFunction(connection, name, ANY_COUNT, flags, 0, code, 0, 0, 0);
 }

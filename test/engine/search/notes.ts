@@ -26,7 +26,7 @@ const MIGRATIONS = {
 const find = {
   args: z.object({ ws, words: text }),
   run: (db: ServiceDatabase, { ws, words }: { ws: string; words: string }) =>
-    db.search('notes', words, { where: { ws } }),
+    db.search<{ id: number }>('notes', words, { where: { ws } }),
 };
 
 export function notesOf({ version, search }: Build): Service {
@@ -62,7 +62,7 @@ export function notesOf({ version, search }: Build): Service {
           if (method === 'removeAll') db.removeAll('notes', { ws });
           else if (method === 'remove') db.remove('notes', { ws, id });
           else if (method === 'put' || method === 'ensure')
-            db[method]('notes', { ws, id, title: body, body: title, ...tag } as never);
+            db[method]('notes', { ws, id, title: body, body: title, ...tag });
           else db.patch('notes', { ws, id }, changes[method], { ifMissing: 'skip' });
         },
       },

@@ -3,7 +3,7 @@
 import { isPlainObject } from '../../../base/any-realm.js';
 import { assert } from '../../../base/assert.js';
 import { alternatives, show } from '../../../base/text/phrases.js';
-import type { Database, SqlRow, SqlValue } from '../../../platform/ports/database.js';
+import type { Database, SqlValue } from '../../../platform/ports/database.js';
 import type { SearchOptions } from '../../contract/service-database.js';
 import { listOf } from '../stored-layout.js';
 import type { MergedTables } from '../tables.js';
@@ -47,9 +47,10 @@ export function searchRows<Row>(
   });
   const condition = terms.length === 0 ? '' : ` WHERE ${terms.join(' AND ')}`;
   const order = `${SEARCH_RANK}, ${listOf(table.key.map((column) => column.name))}`;
-  const rows = db.all<SqlRow>(
+  const rows = db.all(
     `SELECT * FROM search("${table.name}", ?)${condition} ORDER BY ${order} LIMIT ?`,
     [...params, limit ?? NO_LIMIT],
   );
-  return rows.map(({ [SEARCH_RANK]: _, ...row }) => row as Row);
+  for (const row of rows) delete row[SEARCH_RANK];
+  return rows as Row[];
 }

@@ -41,7 +41,7 @@ function searchCallsIn(pieces: readonly Piece[]): SearchCall[] {
 
 /** Throws InvariantError unless one of the tables has this name, and declares `search`. */
 export function searchedTable(tables: Iterable<MergedTable>, name: string): MergedTable {
-  const table = [...tables].find((each) => each.name.toLowerCase() === String(name).toLowerCase());
+  const table = [...tables].find((each) => each.name.toLowerCase() === name.toLowerCase());
   assert(table !== undefined, `there is no declared table ${show(name)} to search`);
   assert(
     table.description.search !== undefined,

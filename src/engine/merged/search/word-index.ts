@@ -5,7 +5,6 @@ import { meaningOf, quoted } from '../../sql/schema.js';
 import { keyColumnsOf, type TableDescription } from '../description.js';
 import type { Changes, RowKey } from '../row-store.js';
 import { listOf } from '../stored-layout.js';
-import type { MergedTables } from '../tables.js';
 import { IndexTables, isWordIndexTable } from './index-tables.js';
 import { foldedWordsOf, termsOf, WORDS_VERSION } from './words.js';
 
@@ -147,13 +146,15 @@ const SEAL_PREFIX = 'hearsay_seal_';
 
 const sealNameOf = (table: string): string => SEAL_PREFIX + table;
 
-export const wordIndexesOf = (tables: MergedTables): WordIndex[] =>
+type Tables = ReadonlyMap<string, { readonly wordIndex: WordIndex | undefined }>;
+
+export const wordIndexesOf = (tables: Tables): WordIndex[] =>
   [...tables.values()].flatMap(({ wordIndex }) => wordIndex ?? []);
 
 const STORED_TABLES = "SELECT name FROM sqlite_schema WHERE type = 'table'";
 
 /** Keeps the sealed word indexes of these tables, and drops all others. Call this before the seals are renewed. */
-export function renewWordIndexes(db: StateDatabase, tables: MergedTables): void {
+export function renewWordIndexes(db: StateDatabase, tables: Tables): void {
   const wanted = wordIndexesOf(tables);
   const kept = wanted.flatMap((index) => (index.isSealedIn(db) ? index.tableNames : []));
   for (const { name } of db.all<{ name: string }>(STORED_TABLES))
