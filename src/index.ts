@@ -23,7 +23,7 @@ export type {
 } from './platform/ports/database.js';
 export type {
   SearchOptions,
-  ServiceDatabase as Database,
+  Database,
 } from './engine/contract/service-database.js';
 export type { SeedSource } from './imports/cells/records.js';
 export type { RecordOptions } from './platform/ports/source.js';

@@ -4,7 +4,7 @@ import type { z } from 'zod';
 import { assert } from '../../base/assert.js';
 import { type Claims, NO_CLAIMS } from '../../base/claims.js';
 import { HearsayError } from '../../base/errors.js';
-import type { ServiceDatabase as Database } from './service-database.js';
+import type { Database } from './service-database.js';
 import { isRefusal, orRefusal, type Refusal } from '../../base/refusal.js';
 import type { Attempt } from './contract.js';
 import { failureText } from '../../base/text/failure-text.js';

@@ -16,3 +16,6 @@ export interface ServiceDatabase extends Database {
    */
   search<Row = SqlRow>(table: string, words: string, options?: SearchOptions): Row[];
 }
+
+/** The name by which services import it. */
+export type { ServiceDatabase as Database };
