@@ -126,6 +126,10 @@ const steps = fc.oneof(
   stepOf('put in bulk', timedWrites(30, 40), (replica, all) => {
     for (const [write, atMs] of all) replica.write({ ...write, method: 'put' }, atMs);
   }),
+  stepOf('retitle indexed rows', timedWrites(8, 12), (replica, all) => {
+    replica.index(Infinity);
+    for (const [write, atMs] of all) replica.write({ ...write, method: 'title' }, atMs + 100);
+  }),
   stepOf('try and undo', timedWrites(1, 5), (replica, all, words) =>
     replica.db.inTrial(() => {
       for (const [write] of all)

@@ -43,8 +43,14 @@ const service = defineService({
       queries: ['local'],
       allow: () => true,
     },
+    related: {
+      by: ['team'],
+      tables: ['teams', 'SELECT * FROM notes WHERE team IN (SELECT team FROM teams)'],
+      queries: ['linked'],
+      allow: () => true,
+    },
   },
-  queries: { run, local: run },
+  queries: { run, local: run, linked: run },
   updates: {},
   seed(db) {
     for (let team = 0; team < TEAMS; team++)
@@ -157,6 +163,12 @@ describe('a search', () => {
     ).to.throw('secret');
   });
 
+  it('follows the relations of its scope', () => {
+    const linked = (words: string) => idsOf(ask((db) => db.search('notes', words), 'linked'));
+    expect([linked('n100x'), linked('n101x')]).to.eql([[100], []]);
+    expect(linked('common')).to.have.length(ROWS / TEAMS);
+  });
+
   it('is watched by the range of its `where`, and not by the rows that it has found', () => {
     const read = new Set<string>();
     db.tracking.recordReads(read, () => find('n7x', { where: { team: 't7' } }));
@@ -180,6 +192,31 @@ describe('a search', () => {
   it('keeps its index through a start', () => {
     service.bringForward(db);
     expect(service.indexWords(db)).to.equal(false);
+  });
+
+  it('renews its index if a migration gives a searched name to other values', async () => {
+    const swap = ['a TO old', 'b TO a'].map((each) => `ALTER TABLE rows RENAME COLUMN ${each}`);
+    const versionOf = (version: number, columns: Record<string, z.ZodString>) =>
+      defineService({
+        name: 'rows',
+        version,
+        migrations: version === 1 ? {} : { 2: swap[0] as string, 3: swap[1] as string },
+        tables: { rows: { key: { id: text }, columns, search: ['a'] } },
+        queries: { run },
+        updates: {},
+      });
+    const [first, last] = [
+      versionOf(1, { a: text, b: text }),
+      versionOf(3, { old: text, a: text }),
+    ];
+    const other = await openSqlDatabase();
+    first.createTables(other);
+    other.run("INSERT INTO rows VALUES ('1', 'tea', 'milk')");
+    while (first.indexWords(other));
+    last.bringForward(other);
+    running = (db) => ['tea', 'milk'].map((words) => db.search('rows', words).length);
+    expect(last.query(other, 'run', { team: '' }, 'ann')).to.eql([0, 1]);
+    other.close();
   });
 
   it('names each mistake', () => {

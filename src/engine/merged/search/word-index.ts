@@ -14,7 +14,7 @@ const STEP_ROWS = 8;
 export class WordIndex {
   /**
    * Creates an index without entries, which vouches for the word index. A build without this search drops it at its start, as
-   * it drops every index that it does not want. So does each migration that changes the table's rows.
+   * it drops every index that it does not want. So does each migration that changes the table's rows, and a rename changes its SQL.
    */
   readonly seal: string;
   readonly #table: string;
@@ -35,7 +35,7 @@ export class WordIndex {
     this.#keyDeclarations = keyColumns.map(({ type }, at) => `${keys[at]} ${type}`).join(', ');
     const key = keys.map((_, at) => `?${at + 1}`).join();
     this.#noteRow = `INSERT OR IGNORE INTO ${stale} SELECT ${key} WHERE (${key}) <= ${lastKey}`;
-    this.seal = `CREATE INDEX ${sealNameOf(name)} ON "${name}" ("${ownKeys[0]}") WHERE 0 AND '${WORDS_VERSION} ${columns.join(' ')}'`;
+    this.seal = `CREATE INDEX ${sealNameOf(name)} ON "${name}" (${listOf(columns)}) WHERE 0 AND 'words ${WORDS_VERSION}'`;
   }
 
   get tableNames(): string[] {
