@@ -293,6 +293,8 @@ export const LIMITS = {
   reclaimedBytes: 4 * 1024 * 1024,
   /** Updates sent at once. Beyond: later ones wait. */
   outboxBatch: 64,
+  /** Local queries of one tab that the cluster answers during a download. Beyond: a query waits for its rows. */
+  earlyQueries: 64,
   /** Scopes whose digests a store caches, beside `cachedAnswers`. Beyond: the oldest is dropped. */
   cachedScopes: 20_000,
   /** Rows of all scopes whose ids a replica keeps in memory. Beyond: the least used ids wait in a temporary file. */

@@ -136,7 +136,7 @@ export interface QueryState<Value = unknown> {
   readonly answeredAtMs: number | null;
   /** Why the query or an optimistic function has failed. Being offline is no error. */
   readonly error: HearsayError | null;
-  /** While a local query waits for its rows, the share of them that has arrived, from 0 to 1. */
+  /** While a local query waits for its rows, the share of them that has arrived, from 0 to 1. A `value` then comes from the cluster. */
   readonly progress?: number | null;
   /** A local query has no value, because the device lacks its rows and reaches no front end. Show that, not an empty list. */
   readonly isMissing?: boolean;

@@ -10,12 +10,14 @@ import { QueryPace } from '../platform/runtime/query-pace.js';
 import type { Answered, Arguments, ClientQuery, Failed } from '../wire/messages.js';
 import { isConnected, ownAnswer, seenIn, type TabContext } from './context.js';
 import { keysInAllVersions } from './converted-answers.js';
-import { forgetsSought, foundIn, type Question, questionOf } from './inclusion.js';
-import { writtenForm } from './log/logged-values.js';
+import { aheadIn, forgetsSought, foundIn, type Question, questionOf } from './inclusion.js';
+import { answerOf } from './log/answers.js';
+import { readValue, writtenForm } from './log/logged-values.js';
 import {
   type Asked,
   type CachedAnswer,
   claimedOf,
+  type EntryOf,
   type Pending,
   type Seen,
   settledOf,
@@ -38,10 +40,12 @@ const SCOPE_POLL_MS = 60_000;
 export interface WatchedQuery
   extends Pick<CachedAnswer, 'operation' | 'args' | 'version' | 'isKept'> {
   readonly key: string;
+  /** The answer stays in this tab's memory, as `evicted`. The log learns only what later queries depend on. */
+  readonly isUnstored?: true;
 }
 
 /**
- * Turns the answer of a watch into the answer to cache. `ask` repeats the query with further arguments, the same
+ * Turns the answer of a watch into the answer to cache. `ask` repeats the query with further arguments, the present
  * dependencies and no watch, so its reply may take the place of `head`.
  */
 export type Completion = (
@@ -209,7 +213,8 @@ export class Watch {
     // An evicted answer returns to the cache, unless it could only evict other watched or kept answers.
     const isNeeded = ([key, { isKept }]: [string, CachedAnswer]): boolean =>
       isKept ?? isWatched(key);
-    const shown = cached ?? ([...state.answers].every(isNeeded) ? this.evicted : undefined);
+    const staysOut = (): boolean => this.#query.isUnstored ?? [...state.answers].every(isNeeded);
+    const shown = cached ?? (staysOut() ? this.evicted : undefined);
     // The front end would not announce a return to this tab's value. The pause keeps two tabs from replacing each other's answer without end.
     return shown?.digest === reply.digest ? Infinity : reply.atMs + POLL_MS;
   }
@@ -260,7 +265,9 @@ export class Watch {
     if (scope !== undefined && reply.kind === 'answered' && !this.#isStopped) {
       const { digest: _, difference: __, ...whole } = reply;
       reply = await scope.complete({ ...whole, value: heldAfter(base, reply).value }, (more) =>
-        link.ask((requestId) => requestWith(requestId, { args: { ...args, ...more } })),
+        link.ask((requestId) =>
+          requestWith(requestId, { ...journal.state.past, args: { ...args, ...more } }),
+        ),
       );
     }
     if (this.#isStopped) return;
@@ -324,12 +331,24 @@ export class Watch {
       seen,
     } as const;
     try {
+      if (this.#query.isUnstored) return await this.#keepUnstored(entry);
       return (await journal.appendAnswer(entry)) === true;
     } catch (error) {
       if (!(error instanceof HearsayError)) throw error;
       this.#askLater();
       return error;
     }
+  }
+
+  async #keepUnstored(entry: EntryOf<'answer'>): Promise<boolean> {
+    const { journal } = this.#context;
+    // The log ignores the value of an answer that follows an unknown position, also in release 0.9.0.
+    await journal.appendAnswer({ ...entry, key: '', args: {}, text: 'null', after: -1 });
+    const ahead = entry.era === journal.state.era ? aheadIn(journal.state, entry) : null;
+    const given = readValue(entry, this.evicted);
+    if (ahead === null || given === null) return false;
+    this.#last = { era: entry.era, answer: answerOf(entry, given, ahead, 0) };
+    return true;
   }
 
   #askLater(): void {

@@ -3,6 +3,7 @@
 import { expect } from 'chai';
 import { z } from 'zod';
 import { SeededRandom } from '../../src/base/random.js';
+import { putTextOf } from '../../src/base/rows/deflated-rows.js';
 import { type RowList, rowsInList } from '../../src/base/rows/row-list.js';
 import { RowSet } from '../../src/base/rows/row-set.js';
 import { differenceOf } from '../../src/base/rows/row-sketch.js';
@@ -129,7 +130,7 @@ describe('catching up with a scope', function () {
     const held = { after: '', through: 'g', ids: '' };
     const { digest, changes } = ask(engine, { held }) as ScopeRows;
     const ids = new RowSet();
-    for (const [id] of rowsInList(JSON.parse(changes?.put ?? '') as RowList)) ids.set(id, id);
+    for (const [id] of rowsInList(JSON.parse(putTextOf(changes)) as RowList)) ids.set(id, id);
     expect(digest).to.equal('3c99f5e02fb8cb624da47ed950e8899d');
     expect([...ids.sketch(3)]).to.deep.equal([
       3087858251, 1136256370, 4186285375, 39615767, 2630720691, 2974437980, 3074224351, 960123669,

@@ -2,6 +2,7 @@
 
 import { expect } from 'chai';
 import { z } from 'zod';
+import type { WithLayouts } from '../../src/base/rows/rows-query.js';
 import { defineService, type Service } from '../../src/engine/service/define.js';
 import type {
   MergedDatabase,
@@ -377,10 +378,9 @@ describe('the rows on a device, after a release', function () {
   function withoutSteps(message: Message): Message {
     if (message.kind !== 'answered' || !asText(message.value ?? null).includes('"steps"'))
       return message;
-    const text = asText(message.value, (name, part: unknown) =>
-      name === 'steps' ? undefined : part,
-    );
-    return { ...message, value: JSON.parse(text) as never };
+    const { layouts, ...rows } = message.value as WithLayouts;
+    const text = asText(layouts, (name, part: unknown) => (name === 'steps' ? undefined : part));
+    return { ...message, value: { ...rows, layouts: JSON.parse(text) as unknown } };
   }
   const OLD_PAGE = { service: FIRST, change: withoutSteps };
 

@@ -4,8 +4,10 @@ import { trackerOf } from '../../lab/device/tracker.js';
 import type { StorageStep } from '../../lab/sim/hosts/memory-log.js';
 import { isRowStorage, MemoryLogs } from '../../lab/sim/hosts/memory-logs.js';
 import { TappedTransport } from '../../lab/sim/hosts/tapped-transport.js';
+import { isEarly } from '../../lab/sim/rows/slow-sqlite.js';
 import type { WorldInit } from '../../lab/sim/world.js';
 import type { Claims } from '../../src/base/claims.js';
+import { putTextOf } from '../../src/base/rows/deflated-rows.js';
 import { type RowList, rowsInList } from '../../src/base/rows/row-list.js';
 import type { RowsAnswer } from '../../src/base/rows/rows-query.js';
 import type { Client } from '../../src/client/api.js';
@@ -58,8 +60,8 @@ export interface RowTab {
 
 function rowsIn(answer: RowsAnswer | null): number {
   if (answer?.kind === 'group') return answer.scopes.reduce((sum, each) => sum + rowsIn(each), 0);
-  const put = answer?.kind === 'rows' ? answer.changes?.put : undefined;
-  return rowsInList(JSON.parse(put ?? '[]') as RowList).length;
+  const put = putTextOf(answer?.kind === 'rows' ? answer.changes : undefined);
+  return rowsInList(JSON.parse(put) as RowList).length;
 }
 
 export class RowScene {
@@ -177,8 +179,11 @@ export class RowScene {
     return shown.at(-1) as QueryState;
   }
 
+  /** Waits for an error, or for an answer from the rows. */
   answered(shown: readonly QueryState[]): Promise<QueryState> {
-    return this.becomes(shown, 'an answer', ({ value, error }) => value !== undefined || !!error);
+    const isLast = (state: QueryState): boolean =>
+      (state.value !== undefined && !isEarly(state)) || !!state.error;
+    return this.becomes(shown, 'an answer', isLast);
   }
 
   drained({ status }: Store): Promise<void> {

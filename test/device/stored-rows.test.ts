@@ -37,11 +37,11 @@ describe('the rows of a scope', function () {
       const partial = first.watch('counts');
       await rows.becomes(partial, 'half the rows', ({ progress }) => (progress ?? 0) > 0.5);
       first.tab.crash();
-      expect(partial.map(issuesIn).filter(Boolean)).to.deep.equal([]);
+      expect(changesOf(partial.map(issuesIn))).to.deep.equal([undefined, 600]);
       await rows.update('fill', { from: 600, count: 10 });
       const second = await rows.open();
       const shown = second.watch('counts');
-      await rows.agrees(shown, 'counts');
+      await rows.answered(shown);
       expect(changesOf(shown.map(issuesIn))).to.deep.equal([undefined, 610]);
       expect(second.received.rows).to.be.below(1600);
       second.tab.crash();

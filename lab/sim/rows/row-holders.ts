@@ -22,6 +22,7 @@ import type { World } from '../world.js';
 import { withoutShade } from './room-screen.js';
 import {
   type Act,
+  HOLDER,
   METHODS,
   type Move,
   PLAIN_SHADE,
@@ -38,6 +39,7 @@ import {
   type View,
   VIEW_LISTS,
 } from './row-tab.js';
+import { isEarly, sqliteLoader } from './slow-sqlite.js';
 
 /** Bounds the cost of a run with a long overtime. */
 const ACTS_A_PLAY = 60;
@@ -68,8 +70,9 @@ export class RowHolders {
     this.#padding = random.pick([0, 0, 100_000]);
     const { next = world.service }: MarkedService = world.service;
     this.#firstVersion = world.service.version;
+    const load = sqliteLoader(world, HOLDER, sqlite);
     this.#builds = [world.service, next].map((service) => ({
-      device: deviceOf(service, async () => sqlite),
+      device: deviceOf(service, load),
       hasShades: service !== world.service,
     }));
     this.#device = {
@@ -264,6 +267,7 @@ export class RowHolders {
           return (
             value !== undefined &&
             !isOptimistic &&
+            !isEarly(shown.get(view)) &&
             JSON.stringify(value) === JSON.stringify(this.#expected(view, page))
           );
         });

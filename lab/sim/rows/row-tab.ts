@@ -3,8 +3,12 @@
 import { HearsayError } from '../../../src/base/errors.js';
 import type { Name } from '../../../src/base/ids.js';
 import type { Random } from '../../../src/base/random.js';
+import { putTextOf } from '../../../src/base/rows/deflated-rows.js';
+import type { RowsAnswer } from '../../../src/base/rows/rows-query.js';
+import { partsIn } from '../../../src/device/scope-copies.js';
 import type { OnDevice, QueryState, Store } from '../../../src/offline/api.js';
 import { OfflineStore } from '../../../src/offline/store.js';
+import type { Answered } from '../../../src/wire/messages.js';
 import type { StorageHooks } from '../hosts/memory-log.js';
 import { isRowStorage, type MemoryLogs } from '../hosts/memory-logs.js';
 import { TabHost } from '../offline/tab-host.js';
@@ -12,6 +16,7 @@ import { TappedTransport } from '../hosts/tapped-transport.js';
 import type { World } from '../world.js';
 import { RoomScreen, type Suspect } from './room-screen.js';
 import { type Act, HOLDER, type Move, type Room, SECRET_ROOM } from './rooms-service.js';
+import { HANDOVER, isHandover } from './slow-sqlite.js';
 
 export const ROOMS = ['hall', 'attic'] as const;
 
@@ -39,6 +44,11 @@ export interface Page {
 }
 
 const screenName = (view: View, room: string): string => `${room} of ${view.join(' and ')}`;
+
+const rowTextsIn = ({ value }: Answered): string[] =>
+  (value === null || value === undefined ? [] : (partsIn(value as RowsAnswer) ?? [])).map(
+    ({ changes }) => putTextOf(changes),
+  );
 
 /** What the tabs of one device share. */
 export interface RowDevice {
@@ -116,7 +126,8 @@ export class RowTab {
       onSend: passes,
       onReceive: (messages) => {
         const values = messages.map(
-          (message) => message.kind === 'answered' && [message.value, message.difference],
+          (message) =>
+            message.kind === 'answered' && [message.value, message.difference, rowTextsIn(message)],
         );
         if (JSON.stringify(values).includes(`${SECRET_ROOM}-`))
           suspect(`${this.host.name} gets a row of the secret room`);
@@ -152,6 +163,7 @@ export class RowTab {
     const { value, error } = state;
     const { name, isUp } = this.host;
     if (!isUp) return;
+    if (isHandover(this.shown.get(view), state)) this.#world.features.add(HANDOVER);
     this.shown.set(view, state);
     if (error?.code === 'INVALID') suspect(`${name} shows the error ${error.message}`);
     if (value === undefined) return;

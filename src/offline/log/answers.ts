@@ -15,6 +15,7 @@ import {
   type Done,
   type EntryOf,
   frozen,
+  type LoggedValue,
   see,
   serialOf,
   settledOf,
@@ -52,7 +53,7 @@ export function cacheAnswer(
   position: number,
   predict: Predict,
 ): boolean {
-  const { key, operation, args, guarantee, answeredAtMs, version, isKept, seen } = entry;
+  const { key, seen } = entry;
   const ahead = entry.era === state.era ? aheadIn(state, entry) : null;
   if (ahead === null) return false;
   // Later queries also depend on an ignored answer, because another tab may have used that answer.
@@ -67,12 +68,24 @@ export function cacheAnswer(
       state.answers.set(key, { ...cached, logged: { ...given, isReadByAll: false } });
     return false;
   }
-  const answer: CachedAnswer = {
+  const logged = isStored ? given : (cached?.logged ?? null);
+  replaceAnswer(state, key, { ...answerOf(entry, given, ahead, position), logged }, predict);
+  return true;
+}
+
+export function answerOf(
+  entry: EntryOf<'answer'>,
+  { digest, value }: LoggedValue,
+  ahead: readonly number[],
+  position: number,
+): CachedAnswer {
+  const { operation, args, guarantee, answeredAtMs, version, isKept, seen } = entry;
+  return {
     operation,
     args: frozen(args),
-    digest: given.digest,
+    digest,
     length: 'text' in entry ? entry.text.length : entry.length,
-    value: given.value,
+    value,
     isOptimistic: false,
     includes: entry.settled,
     ahead,
@@ -83,10 +96,8 @@ export function cacheAnswer(
     answeredAtMs,
     claimsDigest: entry.claimsDigest,
     position,
-    logged: isStored ? given : (cached?.logged ?? null),
+    logged: null,
   };
-  replaceAnswer(state, key, answer, predict);
-  return true;
 }
 
 /**

@@ -102,6 +102,7 @@ class Play {
       outcomes: [
         ...this.#reached,
         ...this.#counters.reached,
+        ...this.#pocket.reached,
         ...(this.#waiters?.reached ?? []),
       ].map((what) => `seeds with ${what}`),
       events: world.events,

@@ -3,6 +3,7 @@
 import type { Service } from '../../../../src/engine/service/define.js';
 import type { SqlJs } from '../../../../src/engine/sqlite/sql-js.js';
 import type { QueryState } from '../../../../src/offline/api.js';
+import { HANDOVER, isHandover } from '../../rows/slow-sqlite.js';
 import type { World } from '../../world.js';
 import type { AccountBook } from './account-book.js';
 import type { Payment } from './payments-service.js';
@@ -13,6 +14,7 @@ const NAME = 'pocket';
 
 export class PocketTill {
   readonly violations: string[] = [];
+  readonly reached = new Set<string>();
   readonly #world: World;
   readonly #book: AccountBook;
   readonly #pocket: Pocket;
@@ -27,7 +29,9 @@ export class PocketTill {
 
   async load(service: Service): Promise<void> {
     await this.#pocket.load(service);
+    this.#shown = null;
     this.#pocket.store.query('list', {}).subscribe((state) => {
+      if (isHandover(this.#shown, state)) this.reached.add(HANDOVER);
       this.#shown = state;
       const rows = (state.value ?? []) as Payment[];
       this.violations.push(...this.#book.misread(`the page of version ${service.version}`, rows));

@@ -8,6 +8,7 @@ import { OfflineStore } from '../../../../src/offline/store.js';
 import { between } from '../../../faults/partitions.js';
 import { HostScheduler } from '../../hosts/host-scheduler.js';
 import { MemoryLogs } from '../../hosts/memory-logs.js';
+import { sqliteLoader } from '../../rows/slow-sqlite.js';
 import type { World } from '../../world.js';
 import { whenRight } from './wait-for.js';
 
@@ -44,10 +45,11 @@ export class Pocket {
     const addresses = world.allFrontends.flatMap((each) =>
       isMember(each.name) ? each.address : [],
     );
+    const load = sqliteLoader(world, `${name} ${this.#openings}`, this.#sqlite);
     this.#store = await OfflineStore.open(
       { components, addresses },
       async (storage) => this.#logs.named(storage).open(),
-      { storage: name, user: name, device: deviceOf(service, async () => this.#sqlite) },
+      { storage: name, user: name, device: deviceOf(service, load) },
       this.#logs.rows(),
     );
   }

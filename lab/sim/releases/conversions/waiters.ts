@@ -3,7 +3,9 @@
 import type { Random } from '../../../../src/base/random.js';
 import type { Service } from '../../../../src/engine/service/define.js';
 import type { SqlJs } from '../../../../src/engine/sqlite/sql-js.js';
+import type { QueryState } from '../../../../src/offline/api.js';
 import type { Database } from '../../../../src/platform/ports/database.js';
+import { HANDOVER, isHandover } from '../../rows/slow-sqlite.js';
 import type { World } from '../../world.js';
 import type { GuestTab } from './payments-service.js';
 import { Pocket } from './pocket.js';
@@ -37,7 +39,11 @@ export class Waiters {
   async load(service: Service, among = 1): Promise<void> {
     for (const pocket of this.#pockets.filter(() => this.#random.chance(1, among))) {
       await pocket.load(service);
-      pocket.store.query('tabs', {}).subscribe(() => {});
+      let last: QueryState | undefined;
+      pocket.store.query('tabs', {}).subscribe((state) => {
+        if (isHandover(last, state)) this.reached.add(`${HANDOVER} of a waiter`);
+        last = state;
+      });
     }
   }
 

@@ -1,17 +1,19 @@
 /** A user's device. It checks each row that it receives, each answer that it shows, and what it stores. */
 
+import { putTextOf } from '../../../../src/base/rows/deflated-rows.js';
 import { type RowList, rowsInList } from '../../../../src/base/rows/row-list.js';
 import type { RowsAnswer } from '../../../../src/base/rows/rows-query.js';
 import { deviceOf } from '../../../../src/device/device-rows.js';
 import type { Service } from '../../../../src/engine/service/define.js';
 import type { loadSqlJsModule } from '../../../../src/engine/sqlite/sql-js-module.js';
-import type { Store } from '../../../../src/offline/api.js';
+import type { QueryState, Store } from '../../../../src/offline/api.js';
 import { OfflineStore } from '../../../../src/offline/store.js';
 import type { Message } from '../../../../src/wire/messages.js';
 import { between } from '../../../faults/partitions.js';
 import { HostScheduler } from '../../hosts/host-scheduler.js';
 import { MemoryLogs } from '../../hosts/memory-logs.js';
 import { TappedTransport } from '../../hosts/tapped-transport.js';
+import { HANDOVER, isHandover, sqliteLoader } from '../../rows/slow-sqlite.js';
 import type { World } from '../../world.js';
 import { PRICE } from './sharing-model.js';
 import type { Write } from './sharing-service.js';
@@ -63,10 +65,18 @@ export class SharingDevice {
     this.#store = await OfflineStore.open(
       { components, addresses },
       async (storage) => this.#logs.named(storage).open(),
-      { storage: user, user, device: deviceOf(service, async () => sqlite) },
+      {
+        storage: user,
+        user,
+        device: deviceOf(service, sqliteLoader(world, `${user} ${this.#openings}`, sqlite)),
+      },
       this.#logs.rows(),
     );
-    this.#store.query('all', { user }).subscribe(({ value, isOptimistic }) => {
+    let last: QueryState | undefined;
+    this.#store.query('all', { user }).subscribe((state) => {
+      const { value, isOptimistic } = state;
+      if (isHandover(last, state)) this.reached.add(HANDOVER);
+      last = state;
       if (value !== undefined) this.#onShown(value as string[], isOptimistic);
     });
   }
@@ -108,10 +118,10 @@ export class SharingDevice {
   }
 
   #onAnswer(answer: RowsAnswer | null): void {
-    if (JSON.stringify(answer).includes(PRICE))
+    const put = putTextOf(answer?.kind === 'rows' ? answer.changes : undefined);
+    if (JSON.stringify([answer, put]).includes(PRICE))
       this.violations.push(`LEAK: ${this.user} gets a price`);
-    const put = answer?.kind === 'rows' ? answer.changes?.put : undefined;
-    for (const [, table, key, values] of rowsInList(JSON.parse(put ?? '[]') as RowList)) {
+    for (const [, table, key, values] of rowsInList(JSON.parse(put) as RowList)) {
       const whole = table === 'shares' && key.length === 1 ? [this.user, ...key] : key;
       const row = wordsOf([table, ...whole, ...Object.values(values)].map(String));
       if (!this.#rows.has(row)) this.violations.push(`LEAK: ${this.user} gets ${row}`);
