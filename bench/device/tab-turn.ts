@@ -59,8 +59,12 @@ export class TimedTab {
     return { wallMs: performance.now() - startMs, cpuMs: (await this.#cpuMs()) - cpuMs };
   }
 
-  async closeAtRest(): Promise<void> {
+  async untilAtRest(): Promise<void> {
     while ((await this.time(() => sleep(REST_MS))).cpuMs > RESTING_CPU_MS);
+  }
+
+  async closeAtRest(): Promise<void> {
+    await this.untilAtRest();
     await call(this.page, 'close');
     await this.page.close();
   }

@@ -10,7 +10,8 @@ import { oneOf, wholeNumber } from '../../src/platform/flags/values.js';
 import { couchdb } from '../beside/couchdb.js';
 import type { Pair } from '../beside/peer.js';
 import { markdownOf, rounded } from '../table.js';
-import { hasCouchdb, overLink } from '../thin-link/over-link.js';
+import { hasCouchdb } from '../beside/with-servers.js';
+import { overLink } from '../thin-link/over-link.js';
 import { type StartStar, startCouchdbStar, startHearsayStar } from './stores.js';
 
 const DAY_SECONDS = 86_400;

@@ -7,8 +7,9 @@ import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { wholeNumber } from '../../src/platform/flags/values.js';
 import { couchdb } from '../beside/couchdb.js';
+import { hasCouchdb } from '../beside/with-servers.js';
 import { markdownOf } from '../table.js';
-import { hasCouchdb, overLink } from './over-link.js';
+import { overLink } from './over-link.js';
 import { type Prepare, prepareCouchdb, prepareHearsay } from './stores.js';
 
 const ROUND_TRIP_MS = 600;
