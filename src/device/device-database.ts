@@ -4,12 +4,17 @@ import { thrownText } from '../base/errors.js';
 import {
   type BareConnection,
   connectionTo,
+  type MergedTable,
   pragmasWith,
+  type Prepared,
+  type Returned,
+  returnedIn,
   RoundedIntegers,
   SideReader,
   type SqlJs,
   SqlRunner,
 } from '../engine/for-devices.js';
+import type { SqlValue } from '../platform/ports/database.js';
 
 const CACHE_KIBIBYTES = 32_768;
 
@@ -21,11 +26,19 @@ const PRAGMAS = `${pragmasWith(CACHE_KIBIBYTES)}
 const DAMAGE =
   /^(?:database disk image is malformed|malformed database schema|file is not a database)/;
 
+export interface ReadListener {
+  onRead(sql: string, params: readonly SqlValue[], returned: Returned | undefined): void;
+  onFailure(): void;
+}
+
 export class DeviceDatabase extends SqlRunner {
+  /** Is called before each predicted write. `key` may have only its leading values. */
+  beforePrediction: (table: MergedTable, key: readonly SqlValue[]) => void = () => {};
   /** Only queries can read such an integer, because a prediction reads counters as text. */
   readonly rounded = new RoundedIntegers(this, () => {});
   readonly #connection: BareConnection;
   #reader: SideReader | null = null;
+  #listener: ReadListener | null = null;
   #damage: string | null = null;
   #hasWholeKeys: boolean | null = null;
 
@@ -55,6 +68,15 @@ export class DeviceDatabase extends SqlRunner {
     if (this.#damage !== null) throw new Error(this.#damage);
   }
 
+  recordReads<Result>(listener: ReadListener, work: () => Result): Result {
+    this.#listener = listener;
+    try {
+      return work();
+    } finally {
+      this.#listener = null;
+    }
+  }
+
   exec(sql: string): void {
     this.#connection.exec(sql);
   }
@@ -78,7 +100,21 @@ export class DeviceDatabase extends SqlRunner {
     return this.#connection;
   }
 
+  protected override execute<Result>(
+    sql: string,
+    params: readonly SqlValue[],
+    use: (prepared: Prepared) => Result,
+    needsChanges?: boolean,
+  ): Result {
+    const result = super.execute(sql, params, use, needsChanges);
+    // The guard explains each new statement.
+    if (this.#listener !== null && !sql.startsWith('EXPLAIN '))
+      this.#listener.onRead(sql, params, returnedIn(this.prepared(sql).statement, result));
+    return result;
+  }
+
   protected onFailure(cause: unknown): void {
+    this.#listener?.onFailure();
     if (DAMAGE.test(thrownText(cause))) this.#damage = thrownText(cause);
   }
 }

@@ -4,6 +4,7 @@ import { intervalName, orderedGroupingName } from '../../../base/rows/intervals.
 import { LIMITS } from '../../../base/limits.js';
 import { groupingName, rangeName } from '../../../base/rows/range-names.js';
 import type { SqlValue, WholeTableRead } from '../../../platform/ports/database.js';
+import type { SqlStatement } from '../sql-connection.js';
 import type { Footprint } from './footprint.js';
 import type { Table } from './layouts.js';
 import { type Range, RangeFinder, type Returned, type RowBudget } from './range-finder.js';
@@ -102,4 +103,14 @@ export class ReadRanges {
     this.#rangeCount -= ranges.size;
     for (const values of ranges.values()) this.#addRange(table, columns, values);
   }
+}
+
+/** Returns undefined unless `rows` is a list of rows. Of columns with one name, an object has only the last. */
+export function returnedIn(statement: SqlStatement, rows: unknown): Returned | undefined {
+  if (!Array.isArray(rows) || rows.length === 0) return undefined;
+  const row = rows.at(-1) as unknown[] | Record<string, unknown>;
+  if (Array.isArray(row)) return { count: rows.length, last: row };
+  const names = statement.getColumnNames();
+  const last = names.map((name, at) => (names.lastIndexOf(name) === at ? row[name] : undefined));
+  return { count: rows.length, last };
 }
