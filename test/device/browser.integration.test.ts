@@ -121,6 +121,39 @@ describe('rows in a browser', () => {
     await call(online, 'erase');
   });
 
+  it('starts from a large image in a blob, and downloads the rows again if that blob is lost', async () => {
+    const setBodies = async (body: string): Promise<void> => {
+      for (let n = 0; n < 75; n++) await client.update('edit', { ws: 'w', id: `i${n}`, body });
+    };
+    const untilBlob = (page: Page) =>
+      until('a blob', async () => (await storedIn(page, 'includes("[object Blob]")')) || null);
+    await setBodies('ä'.repeat(30_000));
+    const first = await open('large');
+    await call(first, 'until', ISSUES, votes);
+    await untilBlob(first);
+    await first.close();
+    const offline = await open('large', NOWHERE);
+    await call(offline, 'until', ISSUES, votes);
+    await offline.evaluate(`indexedDB.databases().then((all) => new Promise((resolve) => {
+      const { name } = all.find(({ name }) => name.includes('large') && name.includes('/rows/'));
+      indexedDB.open(name).onsuccess = ({ target }) => {
+        const transaction = target.result.transaction('entries', 'readwrite');
+        transaction.oncomplete = () => resolve(target.result.close());
+        transaction.objectStore('entries').openCursor().onsuccess = ({ target: { result } }) => {
+          if (result?.value instanceof Blob) result.delete();
+          else result?.continue();
+        };
+      };
+    }))`);
+    await offline.close();
+    const online = await open('large');
+    await call(online, 'until', ISSUES, votes);
+    await untilBlob(online);
+    await setBodies('');
+    await call(online, 'erase');
+    await until('no rows', async () => (await storedIn(online, 'length')) === 0 || null);
+  });
+
   it('deletes the stored rows if an update needs their room', async () => {
     const own = await TabSite.start(TRACKER_SCRIPT);
     const page = await own.newTab(browser);

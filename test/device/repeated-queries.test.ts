@@ -15,7 +15,7 @@ const ISSUES = "issues WHERE ws = 'w'";
 
 const STATEMENTS = {
   one: `SELECT title, votes FROM ${ISSUES} AND id = 'i1'`,
-  open: `SELECT id, title FROM ${ISSUES} AND status = 'open' AND assignee = 'user4'`,
+  open: `SELECT count(*) AS n FROM ${ISSUES} AND status = 'open' AND assignee = 'user4'`,
   counts: `SELECT status, count(*) AS n FROM ${ISSUES} GROUP BY status`,
   page: `SELECT id, votes FROM ${ISSUES} AND id > 'i1' ORDER BY id LIMIT 2`,
   comments: `SELECT count(*) AS n FROM issues CROSS JOIN comments ON (comments.ws, issue) = (issues.ws, issues.id)
@@ -57,8 +57,9 @@ describe('a local query', function () {
         ['vote', { id: 'i1' }, 'one page'],
         ['vote', { id: 'i3' }, 'page'],
         ['vote', { id: 'i4' }, ''],
-        ['edit', { id: 'i4', title: 'New' }, 'open'],
-        ['edit', { id: 'i4', title: 'New' }, ''],
+        ['edit', { id: 'i1', title: 'New' }, 'one'],
+        ['edit', { id: 'i1', title: 'New' }, ''],
+        ['edit', { id: 'i4', status: 'closed' }, 'open counts'],
         ['edit', { id: 'i5', status: 'closed' }, 'counts'],
         ['edit', { id: 'i5', status: 'review' }, 'counts comments'],
         ['remove', { id: 'i7' }, 'counts'],

@@ -46,8 +46,8 @@ export class MemoryLogs {
     const step = { kind: 'exchange', texts: written } as const;
     await hooks.before?.(step);
     for (const change of changes)
-      if ('key' in change) texts.set(change.key, change.text);
-      else for (const key of keysUnder(change.deleted)) texts.delete(key);
+      if ('text' in change) texts.set(change.key, change.text);
+      else if ('deleted' in change) for (const key of keysUnder(change.deleted)) texts.delete(key);
     const found = reads.map(
       ({ prefix, hasTexts }) =>
         new Map(keysUnder(prefix).map((key) => [key, (hasTexts && texts.get(key)) || ''])),

@@ -65,16 +65,12 @@ export class RowSet {
   /** A sum of the ids would be cheaper, but a writer could then choose rows that cancel a change. */
   get digest(): string {
     if (this.size === 0) return NO_ROWS;
-    this.#digest ??= digestOf(
-      this.#buckets
-        .map((bucket) =>
-          bucket === undefined || bucket.keys.size === 0
-            ? ''
-            : (bucket.digest ??= digestOf(sortedIds(bucket).join(''))),
-        )
-        .join(''),
-    );
-    return this.#digest;
+    return (this.#digest ??= digestOf(this.#buckets.map(digestOfBucket).join('')));
+  }
+
+  /** Does the work of `digest` ahead, and yields after each bucket. */
+  *hashBuckets(): Generator<void> {
+    for (const bucket of this.#buckets) yield void digestOfBucket(bucket);
   }
 
   /** Yields the ids above `after` in ascending order. The empty text is below all ids. */
@@ -95,3 +91,8 @@ export class RowSet {
 }
 
 const sortedIds = ({ keys }: Bucket): string[] => [...keys.keys()].sort();
+
+const digestOfBucket = (bucket: Bucket | undefined): string =>
+  bucket === undefined || bucket.keys.size === 0
+    ? ''
+    : (bucket.digest ??= digestOf(sortedIds(bucket).join('')));

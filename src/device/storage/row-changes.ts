@@ -48,14 +48,12 @@ export const idLine = (at: number, key: string, id: string = REMOVED): string =>
 
 export const namesRemovedKeys = (lines: string): boolean => lines.includes(`\n${REMOVED}`);
 
-/** Calls `set` for each line of an image's ids. The id is undefined for a removal. */
-export function readIds(
-  lines: string,
-  set: (at: number, key: string, id: string | undefined) => void,
-): void {
-  for (const line of lines.split('\n').slice(1)) {
+/** Yields each line of an image's ids. The id is undefined for a removal. */
+export function* idsIn(lines: string): Generator<[at: number, key: string, id: string | undefined]> {
+  for (const [line] of lines.matchAll(/[^\n]+/g)) {
     const [id, start] = [line.slice(0, ID_DIGITS), line.indexOf('[')];
-    set(Number(line.slice(ID_DIGITS, start)), line.slice(start), id === REMOVED ? undefined : id);
+    const at = Number(line.slice(ID_DIGITS, start));
+    yield [at, line.slice(start), id === REMOVED ? undefined : id];
   }
 }
 

@@ -23,7 +23,7 @@ export interface StoredGroup extends Listing {
 export const entriesPrefix = (name: string): string => ENTRIES + digestOf(name);
 
 /** `id` has a fixed length. The key ends with the text's length, so listing the keys measures the storage. */
-export const entryKey = (name: string, id: string, { length }: string): string =>
+export const entryKey = (name: string, id: string, { length }: { length: number }): string =>
   `${entriesPrefix(name)}${id} ${length}.`;
 
 export const listingOf = (listing: Listing): TextChange => ({

@@ -4,6 +4,7 @@
  */
 
 import { crc32 } from 'node:zlib';
+import { assert } from '../../base/assert.js';
 import { HearsayError, thrownText } from '../../base/errors.js';
 import type { Level } from '../../platform/journal/level-database.js';
 import {
@@ -123,6 +124,7 @@ export class FolderTexts implements TextStore {
   #entriesFor(changes: readonly TextChange[]): Map<number, string> {
     const entries = new Map<number, string>();
     for (const change of changes) {
+      assert(!('blob' in change), 'a folder takes no blobs');
       if ('key' in change) {
         entries.set(this.#place(change.key), entryOf(`${change.key}\n${change.text}`));
         continue;

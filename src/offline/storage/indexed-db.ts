@@ -161,7 +161,7 @@ class IndexedDbTexts implements TextStore {
         : IDBKeyRange.bound(prefix, prefix + KEY_END);
     const results = await this.#connection.transact<string[][]>(changes.length > 0, (entries) => {
       for (const change of changes) {
-        if ('key' in change) entries.put(change.text, change.key);
+        if ('key' in change) entries.put('blob' in change ? change.blob : change.text, change.key);
         else if (change.deleted === '') entries.clear();
         else entries.delete(rangeOf(change.deleted));
       }
@@ -174,8 +174,15 @@ class IndexedDbTexts implements TextStore {
     return reads.map(({ hasTexts }) => {
       const keys = results[next++] ?? [];
       const texts = hasTexts === true ? results[next++] : [];
-      return new Map(keys.map((key, at) => [key, texts?.[at] ?? '']));
+      return new Map(keys.map((key, at) => [key, typeof texts?.[at] === 'string' ? texts[at] : '']));
     });
+  }
+
+  async readBlob(key: string): Promise<Blob | undefined> {
+    const [[found]] = await this.#connection.transact<[unknown[]]>(false, (entries) => [
+      entries.getAll(IDBKeyRange.bound(key, key)),
+    ]);
+    return found instanceof Blob ? found : undefined;
   }
 
   async close(): Promise<void> {

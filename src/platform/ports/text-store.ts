@@ -2,7 +2,10 @@
 
 /** Stores a text under a key, or deletes all keys with a prefix. */
 export type TextChange =
-  { readonly key: string; readonly text: string } | { readonly deleted: string };
+  | { readonly key: string; readonly text: string }
+  /** Only for a store with `readBlob`. The text of this key is empty. */
+  | { readonly key: string; readonly blob: Blob }
+  | { readonly deleted: string };
 
 export interface TextRead {
   readonly prefix: string;
@@ -29,5 +32,7 @@ export interface TextStore {
    * key. Rejects with HearsayError if the storage fails. Deletions alone also succeed if the storage is full.
    */
   exchange(request: TextExchange): Promise<Map<string, string>[]>;
+  /** A browser reads a blob several times as fast as a text, and outside the page's thread. */
+  readBlob?(key: string): Promise<Blob | undefined>;
   close(): Promise<void>;
 }
