@@ -70,7 +70,11 @@ export class RowHolders {
     this.#padding = random.pick([0, 0, 100_000]);
     const { next = world.service }: MarkedService = world.service;
     this.#firstVersion = world.service.version;
-    const load = sqliteLoader(world, HOLDER, sqlite);
+    // Only a device without rows asks the cluster meanwhile.
+    const load = async (): Promise<SqlJs> =>
+      this.#device.logs.texts.size > 0
+        ? sqlite
+        : sqliteLoader(this.#world, `${HOLDER} ${this.#lives}`, sqlite)();
     this.#builds = [world.service, next].map((service) => ({
       device: deviceOf(service, load),
       hasShades: service !== world.service,
