@@ -1,10 +1,7 @@
 /** A local query runs again only if a changed row can affect it, and never misses such a row (rule A43). */
 
 import { expect } from 'chai';
-import {
-  drawWrites,
-  USERS,
-} from '../../lab/sim/releases/sharing/sharing-model.js';
+import { drawWrites, USERS } from '../../lab/sim/releases/sharing/sharing-model.js';
 import { sharingService } from '../../lab/sim/releases/sharing/sharing-service.js';
 import type { Query } from '../../src/engine/contract/contract.js';
 import { defineService, inputOfService } from '../../src/engine/service/define.js';
@@ -43,10 +40,15 @@ describe('a local query', function () {
       const raw = input.queries['raw'] as Query;
       const runs: string[] = [];
       const run: Query['run'] = (db, args, context) => {
-        runs.push(...Object.entries(STATEMENTS).flatMap(([name, sql]) => (sql === args['sql'] ? name : [])));
+        runs.push(
+          ...Object.entries(STATEMENTS).flatMap(([name, sql]) => (sql === args['sql'] ? name : [])),
+        );
         return raw.run(db, args, context);
       };
-      const service = defineService({ ...input, queries: { ...input.queries, raw: { ...raw, run } } });
+      const service = defineService({
+        ...input,
+        queries: { ...input.queries, raw: { ...raw, run } },
+      });
       await rows.update('fill', { from: 0, count: 8 });
       const { store, watch } = await rows.open({ service });
       const detail = watch('detail', { id: 'i0' });

@@ -5,7 +5,9 @@ import type * as Hearsay from '../../../src/index.js';
 
 export const LISTED = 30;
 
-const SYLLABLES = 'an be con de er for ing is le ma net on pro re st ter the tion un ver'.split(' ');
+const SYLLABLES = 'an be con de er for ing is le ma net on pro re st ter the tion un ver'.split(
+  ' ',
+);
 const [WORDS, SITES, FOLDERS] = [8000, 2000, 40];
 const FIRST_MS = Date.UTC(2020, 0, 1);
 

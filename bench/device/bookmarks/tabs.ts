@@ -21,7 +21,10 @@ export interface BookmarksTab {
 const NOWHERE = 'ws://127.0.0.1:1';
 
 /** The subscription stays, as a page's does. */
-const when = <Value>(readable: Readable<Value>, isTrue: (value: Value) => boolean): Promise<Value> =>
+const when = <Value>(
+  readable: Readable<Value>,
+  isTrue: (value: Value) => boolean,
+): Promise<Value> =>
   new Promise((resolve) => void readable.subscribe((value) => isTrue(value) && resolve(value)));
 
 const hasValue = ({ value }: QueryState): boolean => value !== undefined;

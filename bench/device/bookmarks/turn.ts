@@ -62,7 +62,8 @@ async function reload(browser: BrowserContext, side: Side, rows: number): Promis
   assert(tab !== undefined, 'a tab is open');
   assert((await timed(tab, 'count()')).result === rows, 'the device has all rows');
   const clicksMs: number[] = [];
-  while (clicksMs.length < CLICKS) clicksMs.push((await timed(tab, `click(${clicksMs.length})`)).ms);
+  while (clicksMs.length < CLICKS)
+    clicksMs.push((await timed(tab, `click(${clicksMs.length})`)).ms);
   return {
     'reload until the first answer, offline, ms': spreadOf(reloadsMs).median,
     'click until shown and saved, ms': spreadOf(clicksMs).median,

@@ -49,7 +49,9 @@ export const idLine = (at: number, key: string, id: string = REMOVED): string =>
 export const namesRemovedKeys = (lines: string): boolean => lines.includes(`\n${REMOVED}`);
 
 /** Yields each line of an image's ids. The id is undefined for a removal. */
-export function* idsIn(lines: string): Generator<[at: number, key: string, id: string | undefined]> {
+export function* idsIn(
+  lines: string,
+): Generator<[at: number, key: string, id: string | undefined]> {
   for (const [line] of lines.matchAll(/[^\n]+/g)) {
     const [id, start] = [line.slice(0, ID_DIGITS), line.indexOf('[')];
     const at = Number(line.slice(ID_DIGITS, start));

@@ -174,7 +174,9 @@ class IndexedDbTexts implements TextStore {
     return reads.map(({ hasTexts }) => {
       const keys = results[next++] ?? [];
       const texts = hasTexts === true ? results[next++] : [];
-      return new Map(keys.map((key, at) => [key, typeof texts?.[at] === 'string' ? texts[at] : '']));
+      return new Map(
+        keys.map((key, at) => [key, typeof texts?.[at] === 'string' ? texts[at] : '']),
+      );
     });
   }
 
