@@ -38,7 +38,7 @@ const MAY_IMPORT = {
   base: '@noble/hashes',
   timestamp: 'base',
   log: 'base timestamp',
-  wire: `${DATA} zod msgpackr`,
+  wire: `${DATA} zod msgpackr fflate`,
   compat: FORMATS,
 
   'replica/interface': CORE,

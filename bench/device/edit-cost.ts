@@ -46,7 +46,8 @@ async function follow({ urls }: Side, folder: string, ws: string, user: string):
   const queries = holdsRows ? [detail] : [detail, list, store.query('counts', { ws })];
   for (const query of queries) query.subscribe(() => {});
   const votes = () => (detail.get().value as { votes: number } | undefined)?.votes;
-  await until('the first answer', async () => votes() !== undefined, 10, PATIENCE_MS);
+  const isLoaded = async () => votes() !== undefined && !store.status.get().isLoading;
+  await until('the first answer', isLoaded, 10, PATIENCE_MS);
   return { store, votes };
 }
 

@@ -29,10 +29,11 @@ export function newTab(hearsay: Package) {
       counts().subscribe(() => {});
     },
 
-    /** Resolves once the workspace has so many issues and votes. */
+    /** Resolves once the tab's rows have so many issues and votes. */
     until: (issues: number, votes = 0): Promise<void> =>
       new Promise((resolve) => {
-        const stop = counts().subscribe(({ value }) => {
+        const stop = counts().subscribe(({ value, progress }) => {
+          if (progress !== null) return;
           if (totalOf(value, 'count') !== issues || totalOf(value, 'votes') !== votes) return;
           queueMicrotask(() => stop());
           resolve();

@@ -8,7 +8,7 @@ import { type Ask, partsIn } from './scope-copies.js';
 /** Fewer rows arrive about as fast as the cluster's answer, and also work without a network. */
 const PROMPT_ROWS = 2000;
 /** Unless the link or the download of SQLite is slow. */
-const PATIENCE_MS = 1000;
+const PATIENCE_MS = 2000;
 
 type Fetch = (head: Answered, ask: Ask) => Promise<Answered | Failed>;
 

@@ -3,7 +3,7 @@
 import { expect } from 'chai';
 import { z } from 'zod';
 import { SeededRandom } from '../../src/base/random.js';
-import { putTextOf } from '../../src/base/rows/deflated-rows.js';
+import { putTextOf } from '../../src/wire/deflated-rows.js';
 import { type RowList, rowsInList } from '../../src/base/rows/row-list.js';
 import { RowSet } from '../../src/base/rows/row-set.js';
 import { differenceOf } from '../../src/base/rows/row-sketch.js';

@@ -5,7 +5,7 @@ import { trackerOf } from '../../lab/device/tracker.js';
 import { MemoryLogs } from '../../lab/sim/hosts/memory-logs.js';
 import { isEarly } from '../../lab/sim/rows/slow-sqlite.js';
 import { refuse } from '../../src/base/refusal.js';
-import { putTextOf } from '../../src/base/rows/deflated-rows.js';
+import { putTextOf } from '../../src/wire/deflated-rows.js';
 import type { RowsAnswer } from '../../src/base/rows/rows-query.js';
 import { defineService } from '../../src/engine/service/define.js';
 import type { QueryState } from '../../src/offline/api.js';
@@ -130,7 +130,7 @@ describe('a local query whose rows are on their way', function () {
     RowScene.play(async (rows) => {
       const service = trackerOf({ defineService, refuse }, true);
       const { shown, loadSqlite } = await openSlowly(rows, { service });
-      await rows.scene.world.pause(3000);
+      await rows.scene.world.pause(5000);
       loadSqlite();
       expect((await rows.answered(shown)).value).to.include({ label: 'none' });
       expect(shown.filter(isEarly)).to.deep.equal([]);

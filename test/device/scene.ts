@@ -7,7 +7,7 @@ import { TappedTransport } from '../../lab/sim/hosts/tapped-transport.js';
 import { isEarly } from '../../lab/sim/rows/slow-sqlite.js';
 import type { WorldInit } from '../../lab/sim/world.js';
 import type { Claims } from '../../src/base/claims.js';
-import { putTextOf } from '../../src/base/rows/deflated-rows.js';
+import { putTextOf } from '../../src/wire/deflated-rows.js';
 import { type RowList, rowsInList } from '../../src/base/rows/row-list.js';
 import type { RowsAnswer } from '../../src/base/rows/rows-query.js';
 import type { Client } from '../../src/client/api.js';

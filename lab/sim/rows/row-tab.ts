@@ -3,7 +3,7 @@
 import { HearsayError } from '../../../src/base/errors.js';
 import type { Name } from '../../../src/base/ids.js';
 import type { Random } from '../../../src/base/random.js';
-import { putTextOf } from '../../../src/base/rows/deflated-rows.js';
+import { putTextOf } from '../../../src/wire/deflated-rows.js';
 import type { RowsAnswer } from '../../../src/base/rows/rows-query.js';
 import { partsIn } from '../../../src/device/scope-copies.js';
 import type { OnDevice, QueryState, Store } from '../../../src/offline/api.js';

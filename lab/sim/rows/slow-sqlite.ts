@@ -4,7 +4,7 @@ import type { SqlJs } from '../../../src/engine/sqlite/sql-js.js';
 import type { QueryState } from '../../../src/offline/api.js';
 import type { World } from '../world.js';
 
-const [LEAST_MS, SPAN_MS] = [1200, 1000];
+const [LEAST_MS, SPAN_MS] = [2200, 1000];
 
 export const HANDOVER = 'a handover from the cluster to the rows';
 

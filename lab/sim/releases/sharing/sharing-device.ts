@@ -1,6 +1,6 @@
 /** A user's device. It checks each row that it receives, each answer that it shows, and what it stores. */
 
-import { putTextOf } from '../../../../src/base/rows/deflated-rows.js';
+import { putTextOf } from '../../../../src/wire/deflated-rows.js';
 import { type RowList, rowsInList } from '../../../../src/base/rows/row-list.js';
 import type { RowsAnswer } from '../../../../src/base/rows/rows-query.js';
 import { deviceOf } from '../../../../src/device/device-rows.js';

@@ -1,7 +1,7 @@
 /** Compresses the rows of an answer, for a device that asks for it (rule A41). */
 
 import { deflateSync, inflateSync, strFromU8, strToU8 } from 'fflate';
-import type { RowChanges } from './rows-query.js';
+import type { RowChanges } from '../base/rows/rows-query.js';
 
 /** A shorter text fits into one packet. */
 const SHORT_LENGTH = 1024;
