@@ -23,7 +23,9 @@ export interface Bookmark {
 }
 
 const wordOf = (rank: number): string =>
-  [...rank.toString(SYLLABLES.length)]
+  rank
+    .toString(SYLLABLES.length)
+    .split('')
     .map((digit) => SYLLABLES[Number.parseInt(digit, SYLLABLES.length)])
     .join('');
 
