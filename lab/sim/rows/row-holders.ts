@@ -22,7 +22,6 @@ import type { World } from '../world.js';
 import { withoutShade } from './room-screen.js';
 import {
   type Act,
-  HOLDER,
   METHODS,
   type Move,
   PLAIN_SHADE,
@@ -39,10 +38,12 @@ import {
   type View,
   VIEW_LISTS,
 } from './row-tab.js';
-import { isEarly, sqliteLoader } from './slow-sqlite.js';
+import { isEarly } from './slow-sqlite.js';
 
 /** Bounds the cost of a run with a long overtime. */
 const ACTS_A_PLAY = 60;
+const DOWNLOAD_ACTS = 12;
+const SLOW_WRITE_MS = 3000;
 const THINK_MS = 150;
 const PATIENCE_MS = 90_000;
 const POLL_MS = 100;
@@ -70,13 +71,8 @@ export class RowHolders {
     this.#padding = random.pick([0, 0, 100_000]);
     const { next = world.service }: MarkedService = world.service;
     this.#firstVersion = world.service.version;
-    // Only a device without rows asks the cluster meanwhile.
-    const load = async (): Promise<SqlJs> =>
-      this.#device.logs.texts.size > 0
-        ? sqlite
-        : sqliteLoader(this.#world, `${HOLDER} ${this.#lives}`, sqlite)();
     this.#builds = [world.service, next].map((service) => ({
-      device: deviceOf(service, load),
+      device: deviceOf(service, async () => sqlite),
       hasShades: service !== world.service,
     }));
     this.#device = {
@@ -86,6 +82,7 @@ export class RowHolders {
       failed: new Set(),
       isOnline: true,
       hasFaults: false,
+      rowWriteMs: 0,
       suspect: (what, tag) => {
         // A restore takes back updates that the device has shown.
         if (!this.#isRestored || tag === undefined) this.#suspicions.set(what, tag);
@@ -123,6 +120,7 @@ export class RowHolders {
     const [kept, banned] = ROOMS;
     await world.until(Promise.all(ROOMS.map((room) => this.#write(room))));
     await world.until(this.#catchUp('after its absence', ROOMS));
+    if (this.#random.child('eviction').chance(1, 2)) await world.until(this.#downloadAgain());
     await world.until(this.#startOffline());
     if (this.#random.chance(1, 2)) this.#closeTabs();
     await world.until(this.#writer.update('ban', { room: banned }).catch(ignoreHearsayError));
@@ -145,6 +143,26 @@ export class RowHolders {
       else if (!failed.has(tag)) problems.push(`rows: ${what}`);
     }
     return { problems, exemptions: [...exempted.values()] };
+  }
+
+  /** The browser deletes the rows. A page of the cluster's version then edits, while it stores them slowly and the cluster answers. */
+  async #downloadAgain(): Promise<void> {
+    const random = this.#random;
+    const { service } = this.#world.replicas[0] ?? this.#world;
+    const build = this.#builds[Number(service.version > this.#firstVersion)];
+    this.#closeTabs();
+    this.#device.logs.texts.clear();
+    this.#device.rowWriteMs = SLOW_WRITE_MS;
+    this.#open(0, { ...this.#drawPage(), ...build });
+    for (let round = 0; round < DOWNLOAD_ACTS; round++) {
+      await this.#world.pause(random.below(4 * THINK_MS));
+      const [tab] = this.#running;
+      if (tab?.isReady === true && random.chance(1, 2))
+        await tab.act('act', this.#drawAct(this.#drawRoom()));
+      else await this.#write(this.#drawRoom());
+    }
+    this.#device.rowWriteMs = 0;
+    await this.#catchUp('after a new download', ROOMS);
   }
 
   /** Both builds must show the cluster's rows without a network, whichever build has fetched those rows. */

@@ -64,6 +64,8 @@ export interface RowDevice {
   readonly suspect: Suspect;
   isOnline: boolean;
   hasFaults: boolean;
+  /** Delays each write of rows. */
+  rowWriteMs: number;
 }
 
 export class RowTab {
@@ -204,10 +206,16 @@ export class RowTab {
       await host.pause(0);
     };
     return {
-      before({ texts }) {
+      async before({ texts }) {
         if (texts.some((text) => text.includes(`${SECRET_ROOM}-`)))
           device.suspect(`${host.name} stores a row of the secret room`);
-        return meetFaults();
+        if (
+          device.rowWriteMs > 0 &&
+          isRowStorage(storage) &&
+          texts.some((text) => text.includes('"step"'))
+        )
+          await host.pause(device.rowWriteMs);
+        await meetFaults();
       },
       after: meetFaults,
       notify(notice) {
