@@ -2,7 +2,7 @@
 
 import { expect } from 'chai';
 import { drawWrites, USERS } from '../../lab/sim/releases/sharing/sharing-model.js';
-import { sharingService } from '../../lab/sim/releases/sharing/sharing-service.js';
+import { FIRST_DAY, sharingService } from '../../lab/sim/releases/sharing/sharing-service.js';
 import type { Query } from '../../src/engine/contract/contract.js';
 import { defineService, inputOfService } from '../../src/engine/service/define.js';
 import type { Store } from '../../src/offline/api.js';
@@ -77,6 +77,22 @@ describe('a local query', function () {
         expect(repeated, JSON.stringify(args)).to.have.members(wanted);
         expectCurrent();
       }
+    }));
+
+  it('loses a row whose share a pending update removes', () =>
+    RowScene.playIn({ service: sharingService(defineService) }, async (rows) => {
+      const share = { user: 'ann', doc: 2 };
+      const doc = { id: 2, owner: 'bob', title: 'Lent', due: FIRST_DAY, price: '' };
+      const writes = [
+        ['put', 'docs', doc],
+        ['put', 'shares', share],
+      ];
+      await rows.update('write', { ws: undefined, writes });
+      const { store, watch } = await rows.open();
+      const shown = watch('read', { ws: undefined, user: 'ann', sql: 'SELECT title FROM docs' });
+      expect((await rows.answered(shown)).value).to.have.length(1);
+      await store.update('write', { writes: [['remove', 'shares', share]] });
+      expect(shown.at(-1)?.value).to.deep.equal([]);
     }));
 
   it('equals a new run, while predictions, withdrawals and other users move rows between scopes', () =>

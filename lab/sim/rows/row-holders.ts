@@ -120,7 +120,7 @@ export class RowHolders {
     const [kept, banned] = ROOMS;
     await world.until(Promise.all(ROOMS.map((room) => this.#write(room))));
     await world.until(this.#catchUp('after its absence', ROOMS));
-    if (this.#random.child('eviction').chance(1, 2)) await world.until(this.#downloadAgain());
+    await world.until(this.#downloadAgain());
     await world.until(this.#startOffline());
     if (this.#random.chance(1, 2)) this.#closeTabs();
     await world.until(this.#writer.update('ban', { room: banned }).catch(ignoreHearsayError));
