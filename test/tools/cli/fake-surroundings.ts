@@ -115,7 +115,7 @@ export function fakeClient(change: Partial<BackupClient> = {}): BackupClient {
       members: [],
       frontends: [],
     }),
-    cluster: { clusterId: 'c', service: 'fake', schemaHash: '' },
+    cluster: { clusterId: 'c', service: 'fake', schemaHash: '', serviceVersion: [1, 1] },
     setCredential: () => Promise.reject(new Error('no enrolment was expected')),
     unsettledAt: () => Promise.reject(new Error('no unsettled updates were expected')),
     stopQuery: () => Promise.reject(new Error('no stop of a query was expected')),
