@@ -33,4 +33,4 @@ export function nextRunMs(cron: string, zone: string, afterMs: number): number {
 }
 
 const isZone = (zone: string): boolean =>
-  orElse(() => Boolean(new Temporal.ZonedDateTime(0n, zone)), false);
+  orElse(() => Boolean(new Intl.DateTimeFormat('en', { timeZone: zone })), false);

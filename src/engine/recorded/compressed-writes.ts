@@ -14,10 +14,11 @@ export function compressedWrites(version: number, text: string): string {
   if (text.length < LONG_TEXT) return text;
   const bytes = strToU8(text);
   if (bytes.length > INFLATED_BYTES) return text;
-  const compressed = JSON.stringify([version, deflateSync(bytes, { level: 4 }).toBase64()]);
+  const deflated = Buffer.from(deflateSync(bytes, { level: 4 }));
+  const compressed = JSON.stringify([version, deflated.toString('base64')]);
   return compressed.length < bytes.length ? compressed : text;
 }
 
 /** Throws for malformed data. A longer text is cut short, and so is no JSON. */
 export const inflatedWrites = (base64: string): string =>
-  strFromU8(inflateSync(Uint8Array.fromBase64(base64), { out: new Uint8Array(INFLATED_BYTES) }));
+  strFromU8(inflateSync(Buffer.from(base64, 'base64'), { out: new Uint8Array(INFLATED_BYTES) }));

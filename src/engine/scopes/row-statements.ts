@@ -1,5 +1,6 @@
 /** The statements with which a replica reads one table of a scope (rule A41). Their first parameters are the scope's arguments. */
 
+import { getOrAdd } from '../../base/collections/get-or-add.js';
 import type { ScopeTable } from '../merged/selection/scope-table.js';
 import {
   allOf,
@@ -65,7 +66,7 @@ export class RowStatements {
   }
 
   pagingOf(step: Step, link: Link | null): Paging {
-    return this.#pagings.getOrInsertComputed(link ?? step, () => {
+    return getOrAdd(this.#pagings, link ?? step, () => {
       const { keys } = this.scoped;
       const linked = link?.columns ?? [];
       const given = [...equalColumnsOf(step), ...linked];

@@ -128,15 +128,18 @@ export class WordIndex {
     const { rows, terms } = this.#tables;
     const before = new Set(JSON.parse(stored ?? '[]') as string[]);
     const after = new Set(foldedWordsOf(text ?? '').flatMap(termsOf));
-    const runFor = (some: ReadonlySet<string>, sql: string): unknown =>
-      some.size > 0 && db.run(sql, [JSON.stringify([...some]), id]);
+    const runFor = (some: readonly string[], sql: string): unknown =>
+      some.length > 0 && db.run(sql, [JSON.stringify(some), id]);
     const listed = 'FROM json_each(?1)';
     runFor(
-      before.difference(after),
+      [...before].filter((term) => !after.has(term)),
       `DELETE FROM ${terms} WHERE term IN (SELECT value ${listed}) AND id = ?2`,
     );
     // If the statement could fail, SQLite would first copy each page that it changes.
-    runFor(after.difference(before), `INSERT OR IGNORE INTO ${terms} SELECT value, ?2 ${listed}`);
+    runFor(
+      [...after].filter((term) => !before.has(term)),
+      `INSERT OR IGNORE INTO ${terms} SELECT value, ?2 ${listed}`,
+    );
     if (text === null) db.run(`DELETE FROM ${rows} WHERE id = ?`, [id]);
     else db.run(`UPDATE ${rows} SET terms = ? WHERE id = ?`, [JSON.stringify([...after]), id]);
   }

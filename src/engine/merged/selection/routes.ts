@@ -3,6 +3,7 @@
  * not depend on the number of devices. It needs no state, so every replica can report a change.
  */
 
+import { getOrAdd } from '../../../base/collections/get-or-add.js';
 import { LIMITS } from '../../../base/limits.js';
 import type { Database, SqlRow, SqlValue } from '../../../platform/ports/database.js';
 import { listOf } from '../stored-layout.js';
@@ -63,7 +64,7 @@ export class RouteFinder {
     const values = link.columns.map((column) => row[column] ?? null);
     if (values.includes(null)) return [];
     const name = JSON.stringify([link.id, values]);
-    const inherited = this.#known.getOrInsertComputed(name, () => this.#search(link, values));
+    const inherited = getOrAdd(this.#known, name, () => this.#search(link, values));
     if (inherited === null || equalities.length === 0) return inherited;
     return inherited
       .filter((route) => route.every((value, at) => (value ?? own[at]) === (own[at] ?? value)))
@@ -81,7 +82,7 @@ export class RouteFinder {
     ]);
     this.#rowBudget -= rows.length;
     if (this.#rowBudget < 0) return null;
-    const former = this.#formerRows.getOrInsertComputed(link, () =>
+    const former = getOrAdd(this.#formerRows, link, () =>
       Map.groupBy(this.#formerRowsOf(table), (row) =>
         JSON.stringify(theirs.map((column) => row[column])),
       ),
