@@ -109,7 +109,8 @@ describe('the packed command in a terminal', () => {
       { movieId: '1', rating: '4.5' },
       /rate movieId=1 Toy Story \(1995\) rating=4\.5 +2 copies/,
     );
-    await terminal.see(/rm-\d .*gossip ← rm-\d.* rm-\d:0→1/);
+    // On a slow machine, the front end sends the update to all replicas before any gossip.
+    await terminal.see(/rm-\d .*(?:gossip ← rm|update ← fe)-\d.* rm-\d:0→1/);
     await run('rating', { movieId: '1' }, /rating movieId=1 Toy Story \(1995\) +\w+.*\n.*4\.5/);
 
     await press('s', /set rm-1 to/);
