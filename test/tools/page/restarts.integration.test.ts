@@ -30,7 +30,12 @@ describe('the demo after several kills', () => {
 
   async function rate(): Promise<void> {
     await page.selectOption('.operations select', 'rate');
-    await page.fill('[name=movieId]', String(++ratings));
+    const movieId = String(++ratings);
+    // The form may still fill in its own first value.
+    await until(`the film ${movieId} in the form`, async () => {
+      await page.fill('[name=movieId]', movieId);
+      return (await page.inputValue('[name=movieId]')) === movieId;
+    });
     await press('Run update');
     await page
       .locator('.results li', { hasText: `movieId=${ratings} ` })
