@@ -84,13 +84,15 @@ export function newFrontend(
   const { random, outside, members, discoveryOf, trace, minZones } = surroundings;
   const name = ownReplica === undefined ? machine : (frontendName(ownReplica.name) as Name);
   const transport = surroundings.transportOf(machine, wrap, name);
+  // A runner of jobs draws session ids, which must differ from those of the previous process.
+  const needsNewIds = surroundings.jobsOf !== undefined && host.restarts > 0;
   return new FrontendDriver(
     {
       ...{ transport, service, outside },
       // Like a branch with a credential, every third front end lacks the shared key.
       seals: sealsOf(() => (/[0369]$/.test(name) ? [] : SHARED_KEYS)),
       scheduler: withTurnsOf(surroundings.frontendTurnMs, scheduler),
-      random: random.child(name),
+      random: random.child(needsNewIds ? `${name} ${host.restarts}` : name),
       keepConnected: surroundings.keepConnected(name, transport, scheduler),
       discovery: discoveryOf(name, scheduler),
       sink: surroundings.sinkOf(name),

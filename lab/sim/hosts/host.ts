@@ -64,6 +64,7 @@ export abstract class Host {
   #frozenAtMs = 0;
   #frozenMs = 0;
   #worstClockErrorMs = 0;
+  #restarts = -1;
 
   constructor(surroundings: Surroundings, name: Name) {
     this.surroundings = surroundings;
@@ -74,6 +75,10 @@ export abstract class Host {
   /** A process lives here, starting or running, frozen or not. */
   get isUp(): boolean {
     return this.#scheduler !== null;
+  }
+
+  get restarts(): number {
+    return this.#restarts;
   }
 
   get isFrozen(): boolean {
@@ -167,6 +172,7 @@ export abstract class Host {
     scheduler.stepWallClock(this.#wallOffsetMs);
     scheduler.driftPpm = this.#driftPpm;
     this.#scheduler = scheduler;
+    this.#restarts++;
     return scheduler;
   }
 

@@ -13,7 +13,6 @@ export interface Order {
   readonly id: string;
   readonly key: string;
   readonly kind: (typeof KINDS)[number];
-  readonly stamp: string;
   readonly user: string;
   readonly settledBy: string;
   readonly effects: number;
@@ -26,9 +25,10 @@ const order = z.object({ key: text, kind: z.enum(KINDS), afterMs: z.int() });
 const tables = {
   orders: {
     key: { id: text },
-    columns: { key: text, kind: text, stamp: text, user: text, settledBy: text.default('') },
+    columns: { key: text, kind: text, user: text, settledBy: text.default('') },
     counters: ['effects'],
   },
+  latest: { key: { key: text }, columns: { id: text } },
   ticks: { key: { atMs: z.int() }, counters: ['effects'] },
 } as const;
 
@@ -43,9 +43,10 @@ export function ordersService(build: 1 | 2 | 3): Service {
     { key, kind, afterMs }: z.output<typeof order>,
     context: ApplyContext,
   ): void => {
-    const { id, stamp, user } = context;
+    const { id, user } = context;
     const db = given as Db;
-    db.put('orders', { id, key, kind, stamp, user });
+    db.put('orders', { id, key, kind, user });
+    db.put('latest', { key, id });
     if (kind === 'cancel') db.unschedule(key);
     else db.schedule(kind === 'mail' ? mail : kind, { id }, { key, afterMs });
   };
@@ -90,13 +91,13 @@ export function wrongEffectsIn(
   db: Database,
   keysOf: (id: string) => ReadonlySet<string>,
 ): string[] {
-  const orders = db.all<Order>('SELECT * FROM orders ORDER BY stamp');
-  const latest = new Map(orders.map((each) => [each.key, each]));
+  const orders = db.all<Order>('SELECT * FROM orders');
+  const latest = new Set(db.all<{ id: string }>('SELECT id FROM latest').map(({ id }) => id));
   const wrong = orders.flatMap((each) => {
     const { id, kind, effects, user, settledBy } = each;
     const keys = keysOf(id).size;
     if (effects > 1) return `TWICE: ${kind} ${id} has taken effect ${effects} times`;
-    if (effects === 0 && kind !== 'cancel' && latest.get(each.key) === each)
+    if (effects === 0 && kind !== 'cancel' && latest.has(id))
       return `LOST: ${kind} ${id} has not taken effect`;
     if (effects === 1 && settledBy !== user) return `USER: ${id} of ${user} ran as ${settledBy}`;
     const isRight = kind === 'mail' && effects === 1 ? keys === 1 : keys <= 1;

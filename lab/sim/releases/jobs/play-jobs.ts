@@ -3,6 +3,7 @@
 import { thrownText } from '../../../../src/base/errors.js';
 import type { Random } from '../../../../src/base/random.js';
 import { resumeJobs } from '../../../../src/client/admin/jobs.js';
+import { JOBS_TABLE } from '../../../../src/base/jobs.js';
 import type { JobCode } from '../../../../src/engine/service/job-code.js';
 import { openSqlDatabase } from '../../../../src/engine/sqlite/sql-database.js';
 import type { Database } from '../../../../src/platform/ports/database.js';
@@ -23,6 +24,7 @@ import { KINDS, ordersService, wrongEffectsIn } from './orders-service.js';
 
 /** Outlasts a lease, so that another front end takes the job. */
 const STALL_MS = 20_000;
+const CLOCK_ERROR_MS = 3_600_000;
 
 export async function playJobs(options: {
   readonly seed: number;
@@ -72,6 +74,8 @@ class Play {
         this.#steps.push(name);
         await world.until(step());
       }
+      await world.until(this.#rest());
+      await this.#awaitPlannedTimes();
       await world.until(this.#judge());
     } catch (error) {
       this.#violations.push(`STOPPED: ${thrownText(error)}`);
@@ -188,7 +192,7 @@ class Play {
       ...branches,
       ...frontends,
     ]);
-    const byMs = this.#random.pick([-3_600_000, -20_000, 20_000, 3_600_000]);
+    const byMs = this.#random.pick([-CLOCK_ERROR_MS, -20_000, 20_000, CLOCK_ERROR_MS]);
     host.stepClock(byMs);
     await this.#during(this.#world.pause(3000));
     host.stepClock(-byMs);
@@ -240,12 +244,23 @@ class Play {
     operator.vanish();
   }
 
+  /** A branch's clock that was ahead has moved the write times, and so the times of jobs. */
+  async #awaitPlannedTimes(): Promise<void> {
+    const world = this.#world;
+    const planned = world.replicas[0]?.database?.get<{ lastMs: number | null }>(
+      `SELECT max(dueMs) AS lastMs FROM ${JOBS_TABLE} WHERE cron = ''`,
+    );
+    const untilMs = Math.min(planned?.lastMs ?? 0, world.scheduler.wallMs() + CLOCK_ERROR_MS);
+    if (untilMs - world.scheduler.wallMs() > CLOCK_ERROR_MS / 2)
+      this.#reached.add('a job that a wrong clock delays');
+    while (world.scheduler.wallMs() < untilMs) await world.until(world.pause(STALL_MS));
+  }
+
   async #judge(): Promise<void> {
     const world = this.#world;
     const [first] = world.replicas as [ReplicaHost];
     const wrong = (): string[] =>
       wrongEffectsIn(first.database as Database, (id) => this.#mails.get(id) ?? new Set());
-    await this.#rest();
     await whenRight(world, wrong);
     // A second effect may come as late as the end of a lease.
     await world.pause(STALL_MS);
