@@ -73,6 +73,21 @@ describe('an installed command', () => {
     }
   });
 
+  it('says how to install Kysely if the service lacks it', async () => {
+    const hook = `process.getBuiltinModule('node:module').registerHooks({
+      resolve: (specifier, context, next) => next(specifier === 'kysely' ? 'left-out' : specifier, context),
+    });`;
+    copy.write('no-kysely.cjs', hook);
+    for (const file of ['app/typed.js', 'app/typed.ts']) {
+      copy.write(file, `import 'hearsay/kysely';${serviceFrom('hearsay')}`);
+      const { stderr } = await run(['help', '--service', file], {}, [
+        '--require',
+        './no-kysely.cjs',
+      ]);
+      expect(stderr).to.match(/run "npm install kysely" in .*app$/m);
+    }
+  });
+
   it("loads no engine for a client's command", async () => {
     const hook = `process.getBuiltinModule('node:module').registerHooks({ load(url, context, next) {
       const loaded = next(url, context);
