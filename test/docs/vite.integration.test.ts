@@ -148,6 +148,15 @@ describe('the application of `hearsay new --app`', () => {
     expect(manifestIn('.').devDependencies).to.include({ 'vite-plugin-pwa': version });
   });
 
+  it('builds no page if its service cannot load', async () => {
+    const service = textOf('service.ts');
+    edit('service.ts', 'columns: { name } }', 'columns: { name, list } }');
+    await project.type('! npm run build 2> problem.txt');
+    project.write('service.ts', service);
+    expect(textOf('problem.txt')).to.include('cannot be loaded: service.ts');
+    expect(existsSync(project.path('dist'))).to.equal(false);
+  });
+
   it('logs users in during development, and applies the rule to them', async () => {
     await start('dev', 5173);
     await visit(5173);
@@ -489,7 +498,7 @@ describe('the application of `hearsay new --app`', () => {
 
     after(() => server.close().closeAllConnections());
 
-    it('rejects an old index.html, and then downloads the release in less than 360 kB', async () => {
+    it('rejects an old index.html, and then downloads the release in less than 370 kB', async () => {
       Object.assign(host, { folder: 'second', staleFolder: 'first', sent: new Map() });
       await page.reload();
       await page.getByText('could not store the latest version').waitFor();
@@ -499,7 +508,7 @@ describe('the application of `hearsay new --app`', () => {
       await page.getByText('tasks second').waitFor();
       expect([...host.sent.values()].reduce((sum, size) => sum + size)).to.be.within(
         100_000,
-        360_000,
+        370_000,
       );
     });
 

@@ -65,7 +65,8 @@ const APPLICATION: Template = {
     predev: `node -e "try { require.resolve('hearsay'); require.resolve('vite-plugin-pwa') } catch { process.exit(1) }" || npm install`,
     dev: 'node dev.js',
     test: 'tsc && vitest run',
-    build: 'tsc && vite build',
+    // `help` loads the service as a server does.
+    build: 'tsc && hearsay help --service service.ts && vite build',
     preview: 'vite build && node dev.js --preview',
   }),
   ignored: ['dist', '*.key', 'accounts.jsonl'],
