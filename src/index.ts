@@ -17,6 +17,7 @@ export type { Cluster, ClusterOptions } from './tools/cluster/api.js';
 export { connect } from './client/connect.js';
 export * from './client/exports.js';
 export type {
+  Database as SqlDatabase,
   SqlRow,
   SqlValue,
   StateDatabase,
