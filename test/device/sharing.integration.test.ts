@@ -89,6 +89,8 @@ describe('a shared document in a browser', function () {
     await shows(' Draft 1');
     await write(['put', 'shares', { user: 'ann', doc: 2 }]);
     await shows(' Plan 1 Draft 1');
+    // The cluster answers the query until the rows have arrived.
+    await until('!store.status.get().isLoading');
     expect([await stores(secret), await stores('The price of the work')]).to.deep.equal([
       true,
       false,
