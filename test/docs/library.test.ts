@@ -28,7 +28,7 @@ const INTERFACES = {
 const exportedBy = (entry: string): string[] =>
   [...read(entry).matchAll(/^export (?:(?:type )?\{|async function |interface )([^}{(<]*)/gm)]
     .flatMap(([, names = '']) => names.split(','))
-    .map((name) => name.trim())
+    .map((name) => name.replace(/.* as /s, '').trim())
     .filter((name) => name !== '');
 
 const namesUnder = (heading: string): string[] =>
