@@ -3,6 +3,7 @@
 import type * as watches from '../../src/client/watches.js';
 import type * as horizon from '../../src/replica/gossip/retention/horizon.js';
 import type * as notices from '../../src/server/replica/state/table-notices.js';
+import type * as counts from '../../src/engine/merged/counts-from-removal.js';
 import type * as recent from '../../src/engine/merged/recent-writes.js';
 import type * as row from '../../src/engine/merged/row.js';
 import type * as tables from '../../src/engine/merged/table-writer.js';
@@ -36,6 +37,28 @@ export const TABLE_MUTANTS: readonly Mutant[] = [
       }),
     ],
     test: MODEL,
+  },
+  {
+    id: 'held-addition-is-lost',
+    rule: 'N26',
+    about: 'a new row does not get the additions that have waited for it',
+    wrappers: [
+      wrap<typeof counts>('src/engine/merged/counts-from-removal.ts', {
+        CountsFromRemoval: (CountsFromRemoval) => override(CountsFromRemoval, { release() {} }),
+      }),
+    ],
+    test: { file: 'test/sim/first-counter.test.ts', title: 'races with a removal' },
+  },
+  {
+    id: 'removed-prefix-holds-nothing',
+    rule: 'N26',
+    about: 'the later additions of a row that removeAll has deleted expire',
+    wrappers: [
+      wrap<typeof recent>('src/engine/merged/recent-writes.ts', {
+        PrefixWrites: (PrefixWrites) => override(PrefixWrites, { holdAdditions() {} }),
+      }),
+    ],
+    test: { file: 'test/engine/releases/first-counter.test.ts', title: 'is the same in any order' },
   },
   {
     id: 'put-resets-counters',

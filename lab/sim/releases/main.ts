@@ -7,6 +7,7 @@ import { splitWords } from '../../../src/platform/flags/split.js';
 import { seed, wholeNumber } from '../../../src/platform/flags/values.js';
 import { playChain } from './chain/play-chain.js';
 import { playConversions } from './conversions/play-conversions.js';
+import { playFirstCounter } from './first-counter/play-first-counter.js';
 import { playJobs } from './jobs/play-jobs.js';
 import { playReleases } from './play-releases.js';
 import { playSharing } from './sharing/play-sharing.js';
@@ -23,6 +24,7 @@ const FLAGS = {
   chain: toggle('--chain', 'let shops sell through a conversion and a refill instead'),
   sharing: toggle('--sharing', 'let devices hold shared documents, while their scope changes'),
   jobs: toggle('--jobs', 'run jobs through kills, releases and a restore instead'),
+  counter: toggle('--counter', 'give a table its first counter instead'),
   trace: toggle('--trace', "print each event as JSON, and the servers' logs"),
 };
 
@@ -33,22 +35,20 @@ const HELP = helpText('npm run sim:releases --', FLAGS, [
 
 const say = (line: string): void => void process.stdout.write(`${line}\n`);
 
-async function run({
-  first,
-  seeds,
-  forced,
-  conversions,
-  devices,
-  chain,
-  sharing,
-  jobs,
-  trace,
-}: Values<typeof FLAGS>): Promise<void> {
+function playOf(flags: Values<typeof FLAGS>) {
+  if (flags.sharing) return playSharing;
+  if (flags.chain) return playChain;
+  if (flags.jobs) return playJobs;
+  if (flags.counter) return playFirstCounter;
+  return flags.conversions || flags.devices ? playConversions : playReleases;
+}
+
+async function run(flags: Values<typeof FLAGS>): Promise<void> {
+  const { first, seeds, forced, devices, trace } = flags;
+  const play = playOf(flags);
   const counts = new Map<string, number>();
   let failed = 0;
   for (let seed = first; seed < first + seeds; seed++) {
-    const other = jobs ? playJobs : conversions || devices ? playConversions : playReleases;
-    const play = sharing ? playSharing : chain ? playChain : other;
     const report = await play({ seed, forced, devices, trace });
     const { plan, violations, refusals } = report;
     for (const outcome of report.outcomes) counts.set(outcome, (counts.get(outcome) ?? 0) + 1);

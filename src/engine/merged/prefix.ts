@@ -13,6 +13,7 @@ export function removePrefix(db: Database, table: RowStore, prefix: RowKey, stam
   if (table.prefixTombstones?.coverAfter(db, prefix, stamp) === true) return;
   const writes = new PrefixWrites(db, table.writesName, prefix);
   writes.replaceEarlier(stamp);
+  if (table.countsFromRemoval) writes.holdAdditions();
   const survivors = writes.survivors().sort((one, other) => compareKeys(one.key, other.key));
   table.deleteUnder(
     db,
@@ -21,8 +22,9 @@ export function removePrefix(db: Database, table: RowStore, prefix: RowKey, stam
   );
   for (const { key, isPut, isCreated } of survivors) {
     // A put has replaced all columns, but counters depend on when the row was created.
-    const hasEarlierValues = !isCreated && (!isPut || table.mayCount);
-    if (hasEarlierValues) new MergedRow(db, table, key).rebuildAfter(stamp);
+    const hasEarlierValues = !isCreated && (!isPut || table.remembersCreation);
+    if (hasEarlierValues || table.countsFromRemoval)
+      new MergedRow(db, table, key).rebuildAfter(stamp);
   }
 }
 

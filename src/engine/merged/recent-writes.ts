@@ -1,6 +1,6 @@
 /**
- * Remembers the writes to merged tables that a late write may still have to meet. All entries expire at the horizon
- * (rule A32), so a row that rests takes no extra space.
+ * Remembers the writes to merged tables that a late write may still have to meet. All entries but held additions expire at
+ * the horizon (rule A32), so a row that rests takes no extra space.
  */
 
 import type { Database, SqlValue, StateDatabase } from '../../platform/ports/database.js';
@@ -41,7 +41,11 @@ export function upgradeRecentWrites(db: StateDatabase): void {
  * `create` marks the write that created the current row. A table without counters needs the mark only while no put
  * has followed an `ensure`. An `ensure` has one entry for the row, and one for each column that is not at its default.
  */
-type Kind = 'put' | 'ensure' | 'patch' | 'add' | 'remove' | 'create' | typeof PREFIX_TOMBSTONE;
+type Kind =
+  'put' | 'ensure' | 'patch' | 'add' | 'remove' | 'create' | typeof HELD | typeof PREFIX_TOMBSTONE;
+
+/** The kind of an addition that waits for its row (rule N26). */
+export const HELD = 'held';
 
 /** The kind of the entry that `removeAll` leaves. Its `row_key` has only the leading columns of a key. */
 export const PREFIX_TOMBSTONE = 'removeAll';
@@ -62,6 +66,8 @@ const INSERT = `INSERT INTO ${RECENT_WRITES} VALUES (?, ?, ?, ?, ?, ?)`;
 const DELETE_KIND = `DELETE ${OF_KIND}`;
 const DELETE_AT = `${DELETE_KIND} AND stamp_key = ?`;
 const DELETE_BEFORE = `DELETE ${OF_ROW} AND stamp < ?`;
+const VALUES_OF_KIND = `SELECT column_name AS column, value ${OF_ROW} AND kind = +?`;
+const RELABEL = `UPDATE ${RECENT_WRITES} SET kind = ?4 WHERE table_name = ?1 AND row_key = ?2 AND kind = ?3`;
 
 const lastOf = (kind: Kind): string =>
   `ifnull((SELECT stamp ${OF_ROW} AND kind = '${kind}' AND column_name = '' ORDER BY stamp_key DESC LIMIT 1), '')`;
@@ -142,6 +148,14 @@ export class RecentWrites {
 
   valueAt(stamp: string, kind: Kind, column: string): SqlValue | undefined {
     return this.#db.get<Entry>(AT, [...this.#row, kind, column, stamp])?.value;
+  }
+
+  valuesOf(kind: Kind): { readonly column: string; readonly value: SqlValue }[] {
+    return this.#db.all(VALUES_OF_KIND, [...this.#row, kind]);
+  }
+
+  relabel(from: Kind, to: Kind): void {
+    this.#db.run(RELABEL, [...this.#row, from, to]);
   }
 
   /** Skips initial data, which has the empty stamp: no write can be older. */
@@ -235,6 +249,8 @@ export function noteOnlyPuts(db: Database, table: string, puts: readonly OnlyPut
 
 const UNDER_PREFIX = `FROM ${RECENT_WRITES} WHERE table_name = +? AND row_key >= +? AND row_key < +?`;
 const DELETE_UNDER_PREFIX = `DELETE ${UNDER_PREFIX} AND stamp < ?`;
+const HOLD_UNDER_PREFIX = `UPDATE ${RECENT_WRITES} SET kind = '${HELD}'
+  WHERE table_name = ? AND row_key >= ? AND row_key < ? AND kind = 'add'`;
 const SURVIVORS = `SELECT row_key AS key, max(kind = 'put') AS isPut, max(kind = 'create') AS isCreated
   ${UNDER_PREFIX} AND kind IN ('put', 'ensure', 'create') GROUP BY row_key`;
 
@@ -268,6 +284,10 @@ export class PrefixWrites {
   replaceEarlier(stamp: string): void {
     this.#db.run(DELETE_UNDER_PREFIX, [...this.#range, stamp]);
     this.#tombstone.replace(stamp, PREFIX_TOMBSTONE);
+  }
+
+  holdAdditions(): void {
+    this.#db.run(HOLD_UNDER_PREFIX, this.#range);
   }
 
   survivors(): Survivor[] {

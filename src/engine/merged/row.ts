@@ -3,14 +3,15 @@
  *
  * - It exists if a put or ensure follows the last remove. The first such write created it.
  * - A column has the value of the last put, or else of the creating ensure. A later patch replaces that value.
- * - A counter is the sum of the additions after the row's creation.
+ * - A counter is the sum of the additions after the row's creation. `CountsFromRemoval` has the exception.
  *
  * A patch or addition is remembered even if the row is missing, because an earlier put may still arrive. An ensure
  * is remembered even if the row exists, because an earlier remove may still arrive.
  */
 
 import type { Database, SqlValue } from '../../platform/ports/database.js';
-import { RecentWrites } from './recent-writes.js';
+import { CountsFromRemoval } from './counts-from-removal.js';
+import { HELD, RecentWrites } from './recent-writes.js';
 import type { Changes, RowKey, RowStore, RowValues } from './row-store.js';
 
 export class MergedRow {
@@ -18,28 +19,34 @@ export class MergedRow {
   readonly #table: RowStore;
   readonly #key: RowKey;
   readonly #writes: RecentWrites;
+  readonly #fromRemoval: CountsFromRemoval | null;
 
   constructor(db: Database, table: RowStore, key: RowKey) {
     this.#db = db;
     this.#table = table;
     this.#key = key;
     this.#writes = new RecentWrites(db, table.writesName, key);
+    this.#fromRemoval = table.countsFromRemoval
+      ? new CountsFromRemoval(db, table, key, this.#writes)
+      : null;
   }
 
   /** `values` has a value for each of the table's columns. */
   put(stamp: string, values: RowValues): void {
-    const hasCounters = this.#table.mayCount;
-    if (!hasCounters && this.#advanceOnlyPut(stamp)) return this.#setColumns(stamp, values, false);
+    const { remembersCreation } = this.#table;
+    if (!remembersCreation && this.#advanceOnlyPut(stamp))
+      return this.#setColumns(stamp, values, false);
     if (this.#isVoid(stamp)) return;
     const { lastRemove, lastPut, isPatched } = this.#writes.summary();
     if (stamp < lastRemove) return;
     const isLatest = stamp >= lastPut;
-    if (!hasCounters) {
+    if (!remembersCreation) {
       if (!isLatest) return;
       // Without an earlier put there is no entry to replace, but an ensure may have left its mark.
       this.#writes.drop(lastPut === '' ? 'create' : 'put');
       this.#writes.insertOnlyPut(stamp);
-      return this.#setColumns(stamp, values, isPatched === 1);
+      this.#setColumns(stamp, values, isPatched === 1);
+      return this.#fromRemoval?.release();
     }
     const followsPut = isLatest && lastPut !== '';
     const creates =
@@ -96,6 +103,7 @@ export class MergedRow {
 
   add(stamp: string, amounts: readonly (readonly [string, number])[]): void {
     if (this.#isVoid(stamp)) return;
+    if (this.#fromRemoval !== null) return this.#fromRemoval.add(stamp, amounts);
     const counts = stamp >= this.#writes.last('create');
     for (const [counter, amount] of amounts) {
       this.#writes.append(stamp, 'add', counter, amount);
@@ -105,10 +113,11 @@ export class MergedRow {
 
   /** Undoes an addition. Does nothing if a removal has dropped it, or if it is already undone. */
   retract(stamp: string, counter: string): void {
+    if (this.#fromRemoval !== null) this.#writes.dropAt(stamp, HELD, counter);
     const amount = this.#writes.valueAt(stamp, 'add', counter);
     if (amount === undefined) return;
     this.#writes.dropAt(stamp, 'add', counter);
-    if (stamp < this.#writes.last('create')) return;
+    if (this.#fromRemoval === null && stamp < this.#writes.last('create')) return;
     this.#table.increase(this.#db, this.#key, counter, -(amount as number));
   }
 
@@ -121,11 +130,13 @@ export class MergedRow {
 
   /** Leaves in the row only what the writes after a removal give. The earlier entries must be gone. */
   rebuildAfter(stamp: string): void {
+    this.#fromRemoval?.hold();
     const put = this.#writes.next(stamp, 'put');
     const ensure = this.#writes.next(stamp, 'ensure');
     if (put !== undefined) {
       const creation = ensure !== undefined && ensure < put ? ensure : put;
-      if (this.#table.mayCount) this.#countFrom(creation);
+      if (this.#table.remembersCreation) this.#countFrom(creation);
+      else this.#fromRemoval?.release();
     } else if (ensure !== undefined) {
       this.#setColumns(ensure, this.#ensuredValues(ensure));
       this.#countFrom(ensure);
@@ -165,6 +176,7 @@ export class MergedRow {
 
   #countFrom(creation: string): void {
     this.#writes.replace(creation, 'create');
+    if (this.#fromRemoval !== null) return this.#fromRemoval.release();
     for (const counter of this.#table.counters) {
       const additions = this.#writes.after(creation, 'add', counter);
       const count = additions.reduce((sum, { value }) => sum + BigInt(value as number), 0n);

@@ -4,7 +4,7 @@
  */
 
 import type { Database } from '../../platform/ports/database.js';
-import { RECENT_WRITES } from './recent-writes.js';
+import { HELD, RECENT_WRITES } from './recent-writes.js';
 
 const SLICE_ENTRIES = 1000;
 /** A sweep reads this many slices, and goes on while it has deleted a sixteenth of what it has read. */
@@ -26,7 +26,7 @@ const KEY = `(${GROUP}, stamp_key)`;
 const AFTER_GROUP = `FROM ${RECENT_WRITES} WHERE ${KEY} > (?, ?, ?, ?, '${GREATEST}')`;
 const LAST_GROUP = `SELECT ${GROUP} ${AFTER_GROUP} ORDER BY ${GROUP} LIMIT 1 OFFSET ${SLICE_ENTRIES}`;
 /** Reads only the expired entries of the last group, so a busy counter takes one slice whatever its size. */
-const DELETE_SLICE = `DELETE ${AFTER_GROUP} AND ${KEY} < (?, ?, ?, ?, ?9) AND stamp < ?9`;
+const DELETE_SLICE = `DELETE ${AFTER_GROUP} AND ${KEY} < (?, ?, ?, ?, ?9) AND stamp < ?9 AND kind <> '${HELD}'`;
 
 /** The last group that a sweep has finished. After a restart, sweeps begin at the start again. */
 const swept = new WeakMap<Database, Group>();

@@ -164,7 +164,7 @@ export function creationOf(
   fields: Fields,
   { isStored, overwrites }: Record<'isStored' | 'overwrites', boolean>,
 ): MergedWrite[] {
-  const [row, counts] = table.mayCount ? table.withoutCounts(fields) : [fields, {}];
+  const [row, counts] = table.counters.length > 0 ? table.withoutCounts(fields) : [fields, {}];
   table.expectFields('ensure', row);
   const values = table.columns.map((column) =>
     isStored ? storedIn(table, column, row) : column.parseRead(row[column.name]),

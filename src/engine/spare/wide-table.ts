@@ -20,7 +20,8 @@ export class WideTable implements RowStore {
   /** The declared columns come first. */
   readonly columns: readonly StoreColumn[];
   readonly counters: readonly string[];
-  readonly mayCount: boolean;
+  readonly remembersCreation: boolean;
+  readonly countsFromRemoval: boolean;
   readonly prefixTombstones: PrefixTombstones | null;
   readonly spareNames: readonly string[];
   readonly spareColumns: readonly string[];
@@ -41,7 +42,8 @@ export class WideTable implements RowStore {
       ...this.spareColumns.map((name) => ({ name, ...UNKNOWN_DEFAULT })),
     ];
     this.counters = [...(own?.counters ?? []), ...namesOf(KINDS.counter.spareMark)];
-    this.mayCount = own?.mayCount ?? true;
+    this.remembersCreation = own?.remembersCreation ?? true;
+    this.countsFromRemoval = own?.countsFromRemoval ?? false;
     const lengths = [
       ...(own?.prefixLengths ?? []),
       ...namesOf(PREFIX).map((name) => Number(name.slice(1))),

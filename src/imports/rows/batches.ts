@@ -38,11 +38,12 @@ export function sumOf(sizes: readonly Size[]): Size {
 }
 
 /** Returns what the writes of any row take. Counters need a second write, with the table and the key. */
-export const fixedBytesOf = ({ description, key, mayCount }: MergedTable): number =>
-  [description, ...description.columns, ...(mayCount ? [description, ...key] : [])].reduce(
-    (sum, { identity }) => sum + identity.length + VALUE_BYTES,
-    0,
-  );
+export const fixedBytesOf = ({ description, key, counters }: MergedTable): number =>
+  [
+    description,
+    ...description.columns,
+    ...(counters.length > 0 ? [description, ...key] : []),
+  ].reduce((sum, { identity }) => sum + identity.length + VALUE_BYTES, 0);
 
 /** The writes are JSON within JSON, and repeat each text that is no argument. */
 export const repeatedBytesOf = (text: string): number =>

@@ -380,7 +380,7 @@ describe('the migration of a merged table', () => {
       'DROP COLUMN title': withTasks({ columns: { done: TASKS.columns.done } }),
       'there:  create table notes': { tables: { tasks: TASKS } },
       'the key of tasks cannot change': withTasks({ key: { ...TASKS.key, board: z.string() } }),
-      'keep likes in a new table': { tables: { tasks: TASKS, notes: TASKS } },
+      'ALTER TABLE notes COUNT likes': { tables: { tasks: TASKS, notes: TASKS } },
       'may only rename or drop': { migrations: { 2: 'UPDATE "Tasks" SET title = upper(title)' } },
     };
     for (const [message, changes] of Object.entries(mistakes))

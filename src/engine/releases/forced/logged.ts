@@ -26,7 +26,7 @@ import {
   progressIn,
 } from './progress.js';
 import { targetOf } from './targets.js';
-import { isConvert } from '../../merged/convert-statement.js';
+import { isDeclaration } from '../../merged/name-history.js';
 import { editsIn, type MigrationTexts, noteOwnTexts, textsOf } from '../texts.js';
 
 type Declared = Pick<
@@ -63,7 +63,7 @@ export class LoggedMigrations {
     this.#texts = textsOf(steps, oldest, version);
     this.#tables = tables;
     this.#statements = [...steps].flatMap(([to, all]) =>
-      all.flatMap((sql, position) => (isConvert(sql) ? [] : [[to, position, sql] as const])),
+      all.flatMap((sql, position) => (isDeclaration(sql) ? [] : [[to, position, sql] as const])),
     );
   }
 
