@@ -73,7 +73,7 @@ describe('docs/coding/backfills.md', () => {
   before(async function () {
     if (!hasPrograms) return this.skip();
     project = await projectOf(PAGE);
-    copyFileSync(project.path('till.js'), project.path('till-1.js'));
+    copyFileSync(project.path('market.js'), project.path('market-1.js'));
   });
 
   after(async () => {
@@ -132,21 +132,21 @@ describe('docs/coding/backfills.md', () => {
       prices.set(changed, 9.99).delete(removed);
     };
 
-    await office.start('till-1.js');
+    await office.start('market-1.js');
     await office.use((client) =>
       Promise.all([...prices].map(([code, euros]) => client.update('offer', { code, euros }))),
     );
-    await shop.start('till-1.js');
+    await shop.start('market-1.js');
     await office.stop();
     await shop.use((client) => edit(client, 'north/i1001', 'north/i1449'));
     await shop.stop();
-    await shop.start('till.js');
+    await shop.start('market.js');
     await shop.use((client) => edit(client, 'north/i1300', 'north/i1000'));
     await shop.stop();
 
-    await office.start('till.js');
+    await office.start('market.js');
     await pass(450);
-    await shop.start('till.js');
+    await shop.start('market.js');
     const arrival = `hearsay sql 'SELECT count(*) FROM items' --frontend ${office.url} | grep -w 448`;
     await until('the late edits', () =>
       project.type(arrival).then(
