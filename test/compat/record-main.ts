@@ -4,6 +4,7 @@ import { cpSync, existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { HEARSAY_VERSION } from '../../src/compat/release.js';
+import '../one-engine.js';
 import { sharedBrowser } from '../tools/page/browser.js';
 import { FRAMES_FILE, sampleFrames } from './frames.js';
 import { Installation } from './installation.js';
@@ -16,6 +17,7 @@ import {
 import { recorded } from './releases.js';
 import { recordFiles } from './stored/record-files.js';
 import { recordNewRows } from './stored/record-new-rows.js';
+import { recordNotebook } from './stored/record-notebook.js';
 import { recordRelated } from './stored/record-related.js';
 import { recordRows } from './stored/record-rows.js';
 import { recordShops } from './stored/record-shops.js';
@@ -49,6 +51,7 @@ try {
   await recordUndone(installation, folder);
   await recordRelated(installation, folder);
   await recordShops(installation, folder);
+  await recordNotebook(installation, folder);
   cpSync(folder, target, { recursive: true });
   writeFileSync(INTERFACE_FILE, asRecord(facts));
   console.log(`wrote ${target} and ${INTERFACE_FILE}`);

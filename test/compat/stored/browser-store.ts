@@ -49,16 +49,25 @@ import { fillStore, visitStore } from './test/compat/stored/visit-store.js';
 const resultOf = (request) =>
   new Promise((onsuccess, onerror) => Object.assign(request, { onsuccess, onerror })).then(() => request.result);
 
-const dumped = async (value) => (value instanceof Blob ? { blob: [...new Uint8Array(await value.arrayBuffer())] } : value);
-const restored = (value) => (value?.blob ? new Blob([new Uint8Array(value.blob)]) : value);
+const through = (blob, stream) => new Response(blob.stream().pipeThrough(stream));
+async function dumped(value) {
+  if (!(value instanceof Blob)) return value;
+  return { gzip: (await through(value, new CompressionStream('gzip')).bytes()).toBase64() };
+}
+async function restored(value) {
+  if (value?.blob) return new Blob([new Uint8Array(value.blob)]);
+  if (!value?.gzip) return value;
+  return through(new Blob([Uint8Array.fromBase64(value.gzip)]), new DecompressionStream('gzip')).blob();
+}
 
 window.visit = async (databases, visit) => {
   for (const { name, version, stores } of databases) {
+    for (const entry of stores.flatMap(({ entries }) => entries)) entry[1] = await restored(entry[1]);
     const request = indexedDB.open(name, version);
     request.onupgradeneeded = () => {
       for (const { name, autoIncrement, entries } of stores) {
         const store = request.result.createObjectStore(name, { autoIncrement });
-        for (const [key, value] of entries) store.put(restored(value), key);
+        for (const [key, value] of entries) store.put(value, key);
       }
     };
     (await resultOf(request)).close();

@@ -1,7 +1,7 @@
 /** Opens one user's stored part, first without a cluster and then with one. This file also runs in a browser. */
 
 import type * as Offline from '../../../src/offline-node.js';
-import type { Readable, StoreOptions } from '../../../src/offline/api.js';
+import type { QueryState, Readable, StoreOptions } from '../../../src/offline/api.js';
 import type { StoredUser } from './fixture.js';
 
 export interface Visit extends StoredUser {
@@ -25,6 +25,10 @@ export async function awaited<Value>(
   unsubscribe();
   return value;
 }
+
+/** The cluster answers a local query before its rows have arrived. */
+export const hasItsRows = ({ guarantee, progress }: QueryState<unknown>): boolean =>
+  guarantee === 'fresh' && progress === null;
 
 export async function visitStore(
   open: typeof Offline.openStore,
@@ -79,7 +83,7 @@ export async function fillStore(
 ): Promise<Filled> {
   const options = { ...filling.options, storage: filling.storage, ...code };
   let store = await open(filling.url, options);
-  await awaited(store.query(...filling.query), ({ guarantee }) => guarantee === 'fresh');
+  await awaited(store.query(...filling.query), hasItsRows);
   await store.close();
   store = await open(filling.nowhere, {
     ...options,
