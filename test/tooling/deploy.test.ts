@@ -89,12 +89,21 @@ describe('a backup to standard output', () => {
   });
 });
 
+const settingsOf = (file: string): string[] =>
+  (read(file).match(/^ *(?!server|proxy_pass|log_format)[a-z].*;$/gm) ?? []).map((line) =>
+    line.trim(),
+  );
+
+describe("the template's nginx.conf", () => {
+  it('has every setting of deploy/nginx.conf, apart from its names, addresses and paths', () => {
+    expect(settingsOf('examples/task-app/nginx.conf')).to.include.members(
+      settingsOf('deploy/nginx.conf').filter((line) => !/^(ssl_certificate|access_log)/.test(line)),
+    );
+  });
+});
+
 describe('deploy/nginx-tenants.conf', () => {
   it('has every setting of nginx.conf, apart from its names and addresses', () => {
-    const settingsOf = (file: string): string[] =>
-      (read(file).match(/^ *(?!server|proxy_pass|log_format)[a-z].*;$/gm) ?? []).map((line) =>
-        line.trim(),
-      );
     expect(settingsOf('deploy/nginx.conf')).to.include('proxy_set_header Host $host;');
     expect(settingsOf('deploy/nginx-tenants.conf')).to.include.members(
       settingsOf('deploy/nginx.conf'),

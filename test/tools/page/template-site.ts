@@ -1,4 +1,4 @@
-/** Deploys the application of `hearsay new --app` as docs/coding/vite.md says: three replicas, the login server, and TLS. */
+/** Deploys the application of `hearsay new --app` with its own nginx.conf, the login server and three replicas. */
 
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -8,12 +8,15 @@ import { reservePort } from '../../../lab/processes/ports.js';
 import { until } from '../../../lab/processes/until.js';
 import type { BackupClient } from '../../../src/client/api.js';
 import { connect, createToken, type HearsayError } from '../../../src/index.js';
-import { type Nginx, startNginx } from '../../integration/support/nginx.js';
+import { mimeTypesPath, type Nginx, startSite } from '../../integration/support/nginx.js';
 import { installPacked, linkPackages, PACKAGE } from '../../tooling/packed.js';
 import { ProjectCopy } from '../../tooling/project-copy.js';
 import { Cable } from './cable.js';
 
 export const PASSWORD = 'horse';
+
+/** The attempts that nginx allows one address at once. */
+export const LOGINS = 50;
 
 /** A page learns of the end of its session when its token expires. */
 const TOKEN_SECONDS = 10;
@@ -27,7 +30,9 @@ export class TemplateSite {
   #frontends: string[] = [];
   readonly #children: ChildProcess[] = [];
   #login: ChildProcess | undefined;
-  #nginx: Nginx | undefined;
+  nginx!: Nginx;
+  /** Stands for port 80. */
+  plainPort = 0;
   readonly #clients: BackupClient[] = [];
 
   get url(): string {
@@ -68,16 +73,19 @@ export class TemplateSite {
     );
     project.write('accounts.jsonl', '');
     await this.endSessions();
-    this.#nginx = await startNginx({
-      frontends: this.#frontends,
-      path: '/db',
-      locations: `location /auth/ { proxy_pass http://127.0.0.1:${port}; }
-        location / {
-          types { text/html html; text/css css; text/javascript js; application/wasm wasm; }
-          root ${project.path('tasks/dist')}; try_files $uri /index.html;
-        }`,
-    });
-    this.cable.target = this.#nginx.port;
+    this.plainPort = await reservePort();
+    const site = textOf('tasks/nginx.conf')
+      .replace('listen 80', `listen 127.0.0.1:${this.plainPort}`)
+      .replaceAll('127.0.0.1:3000', `127.0.0.1:${port}`)
+      // All browsers of a test file share one address.
+      .replace(/burst=\d+/, `burst=${LOGINS}`)
+      .replace('/srv/tasks', project.path('tasks'));
+    this.nginx = await startSite(
+      `include ${mimeTypesPath()};\n${site}`,
+      this.#frontends,
+      await reservePort(),
+    );
+    this.cable.target = this.nginx.port;
   }
 
   addAccount(user: string): Promise<void> {
@@ -114,7 +122,7 @@ export class TemplateSite {
   async close(): Promise<void> {
     await Promise.all(this.#clients.map((client) => client.close()));
     this.cable?.close();
-    await Promise.all([...this.#children.map(stop), this.#nginx?.stop()]);
+    await Promise.all([...this.#children.map(stop), this.nginx?.stop()]);
     this.project.remove();
   }
 

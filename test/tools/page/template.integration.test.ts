@@ -1,15 +1,17 @@
 /** The template in production, in two browsers. Each button gets a double click. The tests of a browser run in order. */
 
-import { existsSync } from 'node:fs';
+import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
+import { Agent, request } from 'undici';
 import { until } from '../../../lab/processes/until.js';
 import type { BackupClient } from '../../../src/client/api.js';
+import { createToken } from '../../../src/index.js';
 import { nginxPath } from '../../integration/support/nginx.js';
 import { PROJECT } from '../../tooling/project-copy.js';
 import { executablePath, firefoxPath } from './browser.js';
 import { SCREENS } from './packed-page.js';
-import { PASSWORD, TemplateSite } from './template-site.js';
+import { LOGINS, PASSWORD, TemplateSite } from './template-site.js';
 import { type Browser, BROWSERS, Visitor } from './visitor.js';
 
 interface Task {
@@ -37,6 +39,93 @@ describe('the template behind TLS and the login server', () => {
   });
 
   after(() => site?.close());
+
+  describe('nginx.conf', () => {
+    let dispatcher: Agent;
+
+    async function ask(path: string, options: Parameters<typeof request>[1] = {}) {
+      const url = path.startsWith('/') ? site.nginx.url + path : path;
+      const { statusCode, headers, body } = await request(url, { ...options, dispatcher });
+      return { status: statusCode, headers, text: await body.text() };
+    }
+
+    before(() => {
+      // The browsers have another address, so these requests do not use up their logins.
+      dispatcher = new Agent({ connect: { ca: site.nginx.ca }, localAddress: '127.0.0.2' });
+    });
+
+    after(() => dispatcher?.close());
+
+    it('redirects HTTP to HTTPS', async () => {
+      const { status, headers } = await ask(`http://127.0.0.1:${site.plainPort}/a?b`);
+      expect([status, headers['location']]).to.deep.equal([301, 'https://127.0.0.1/a?b']);
+    });
+
+    it('answers every link with the page, and lets browsers revalidate the page and the worker', async () => {
+      for (const path of ['/', '/index.html', '/lists/7', '/service.ts', '/service-worker.js']) {
+        const { status, headers, text } = await ask(path);
+        expect([status, headers['cache-control']], path).to.deep.equal([200, 'no-cache']);
+        expect(text.includes('<title>tasks</title>'), path).to.equal(!path.endsWith('.js'));
+      }
+    });
+
+    it('compresses the assets, lets browsers keep them, and answers 404 for a missing asset', async () => {
+      const types = [];
+      for (const name of readdirSync(site.project.path('tasks/dist/assets'))) {
+        const { headers } = await ask(`/assets/${name}`, {
+          headers: { 'accept-encoding': 'gzip' },
+        });
+        expect(headers, name).to.include({ 'content-encoding': 'gzip' });
+        // One hash in a thousand has only lower-case letters, and looks like a word.
+        if (!/-[a-z-]{8}\.\w+$/.test(name))
+          expect(headers, name).to.include({ 'cache-control': 'max-age=31536000' });
+        types.push(headers['content-type']);
+      }
+      expect(types).to.include.members(['application/wasm', 'text/css']);
+      for (const path of ['/assets/index-A1b2C3d4.js', '/assets/logo.png']) {
+        const { status, headers } = await ask(path);
+        expect([status, headers['cache-control']], path).to.deep.equal([404, undefined]);
+      }
+    });
+
+    it("passes queries, hides the operators' pages, and logs no token", async () => {
+      const keyFile = site.project.path('login.key');
+      const token = await createToken({ keyFile, user: 'eve', role: 'admin' });
+      const headers = { authorization: `Bearer ${token}` };
+      const query = await ask('/db/v1/query/me', { method: 'POST', headers, body: '{}' });
+      expect(query.status, query.text).to.equal(200);
+      for (const path of [
+        '',
+        'metrics',
+        'metrics/',
+        'v1/..%2Fmetrics',
+        'readyz',
+        'playground.html',
+      ])
+        expect((await ask(`/db/${path}`, { headers })).status, path).to.equal(404);
+      // nginx itself rejects this body, and would write the URL to its error log.
+      const large = { method: 'POST', body: 'x'.repeat(2 ** 21 + 1) } as const;
+      expect((await ask(`/db/v1/query/large?token=${token}`, large)).status).to.equal(413);
+      await until('the log', async () => site.nginx.logs().includes('/db/v1/query/large'));
+      expect(site.nginx.logs()).not.to.include(token);
+    });
+
+    it('leaves the size of an upload to the front end', async () => {
+      const upload = { method: 'PUT', body: 'x'.repeat(2 ** 21 + 1) } as const;
+      const { status, text } = await ask(`/db/v1/files/ofList/${'0'.repeat(64)}`, upload);
+      expect(status, text).to.equal(403);
+    });
+
+    it('limits the login attempts of an address, but not its requests for tokens', async () => {
+      const attempt = { method: 'POST', body: '{"user": "eve", "password": "guess"}' } as const;
+      await site.addAccount('dora');
+      const answers = await Promise.all(
+        Array.from({ length: 2 * LOGINS }, () => ask('/auth/login', attempt)),
+      );
+      expect(new Set(answers.map(({ status }) => status))).to.deep.equal(new Set([401, 429]));
+      expect((await ask('/auth/token', attempt)).status).to.equal(401);
+    });
+  });
 
   for (const [name, screen] of RUNS) {
     describe(`in ${name}, on a ${screen}`, () => {
