@@ -27,6 +27,12 @@ const TYPES: Readonly<Record<string, string>> = {
   '.wasm': 'application/wasm',
 };
 
+const SMALL_SERVICE = `import { defineService } from 'hearsay';
+import { z } from 'zod';
+const tables = { users: { key: { user: z.string() } } };
+const me = { args: z.object({}), run: (_db, _args, { user }) => user };
+export const service = defineService({ name: 'tasks', version: 1, tables, queries: { me }, updates: {} });`;
+
 type Manifest = Record<'dependencies' | 'devDependencies' | 'scripts', Record<string, string>>;
 
 describe('docs/coding/react.md', () => {
@@ -38,7 +44,7 @@ describe('docs/coding/react.md', () => {
 });
 
 describe(`the login server of ${RECIPE}`, () => {
-  it('gives tokens only between a login with the right password and the logout', async () => {
+  it('gives tokens for the database only between a login with the right password and the logout', async () => {
     const project = new ExampleProject([RECIPE]);
     const post = (path: string, body: object, cookie = ''): Promise<Response> =>
       fetch(`http://127.0.0.1:${portFor(3000)}/auth/${path}`, {
@@ -48,17 +54,24 @@ describe(`the login server of ${RECIPE}`, () => {
       });
     try {
       project.write('package.json', '{ "type": "module" }');
-      await project.type('npm install ../hearsay-*.tgz');
-      await project.type('npx hearsay key make login.key');
+      await project.type('npm install ../hearsay-*.tgz zod');
+      project.write('service.ts', SMALL_SERVICE);
+      await project.typeFrom(RECIPE, 'npx hearsay key make');
       await project.typeFrom(RECIPE, 'cp node_modules');
       const server = readFileSync(project.path('login.js'), 'utf8');
       project.write('login.js', server.replaceAll('3000', String(portFor(3000))));
-      for (const start of ['node login.js ann', 'node login.js &'])
+      for (const start of ['node login.js ann', 'node login.js &', 'npx hearsay serve'])
         await project.typeFrom(RECIPE, start);
       expect((await post('login', { user: 'ann', password: '' })).status).to.equal(401);
       const { headers } = await post('login', { user: 'ann', password: 'correct horse' });
       const [cookie] = headers.getSetCookie();
-      expect(unverifiedClaims(await (await post('token', {}, cookie)).text())).not.to.equal(null);
+      const token = await (await post('token', {}, cookie)).text();
+      const answer = await fetch(`http://127.0.0.1:${portFor(7100)}/v1/query/me`, {
+        method: 'POST',
+        headers: { authorization: `Bearer ${token}`, origin: 'https://app.example.com' },
+        body: '{}',
+      });
+      expect(await answer.json()).to.include({ value: 'ann' });
       await post('logout', {}, cookie);
       expect((await post('token', {}, cookie)).status).to.equal(401);
     } finally {
