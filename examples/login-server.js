@@ -33,7 +33,7 @@ async function answer(request) {
 const [user, password] = process.argv.slice(2);
 if (user) {
   const salt = randomUUID();
-  appendFileSync('accounts.jsonl', `${JSON.stringify({ user, salt, hash: hashOf(password, salt).toString('hex') })}\n`);
+  appendFileSync('accounts.jsonl', `${JSON.stringify({ user, salt, hash: hashOf(password, salt).toString('hex') })}\n`, { mode: 0o600 });
 } else {
   createServer(async (request, response) => {
     const [status, body, headers] = await answer(request).catch((error) => (console.error(error), [500]));
