@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { read } from './pages.js';
-import { currentPages } from './reference.js';
+import { currentPages, flagsOfCommands } from './reference.js';
 
 describe('the generated reference', () => {
   for (const [page, text] of currentPages()) {
@@ -10,10 +10,10 @@ describe('the generated reference', () => {
   }
 
   it('names the loss beside every flag that gives up updates', () => {
-    const rows = read('docs/reference/cli.md').match(
-      /^\| `--(force|replace)`(?!.*\| import \|$).*/gm,
+    const flags = flagsOfCommands().filter(
+      ([usage, , command]) => /^--(force|replace)$/.test(usage) && command !== 'import',
     );
-    expect(rows).to.have.length(3);
-    for (const row of rows ?? []) expect(row).to.match(/(give up the|loss of) updates/);
+    expect(flags).to.have.length.above(2);
+    for (const [, about] of flags) expect(about).to.match(/(give up the|loss of) updates/);
   });
 });

@@ -35,37 +35,26 @@ function commandRows(): Cells[] {
   });
 }
 
-const CLIENT_COMMANDS = commands
-  .filter(([, command]) =>
-    syntaxOf(shownTableOf(command)).some((word) => rowOf(word)[0].startsWith('--frontend ')),
-  )
-  .map(([name]) => name)
-  .join(', ');
-
-const SERVERS = 'serve, replica, frontend';
-
-/** `upgrade` takes the flags of `serve`, which the page says once. */
-function commandsText(names: readonly string[]): string {
-  if (names.join(', ') === CLIENT_COMMANDS) return 'client commands';
-  const listed = names.filter((name) => name !== 'upgrade' || !names.includes('serve'));
-  return listed.join(', ').replace(SERVERS, 'servers');
-}
-
-/** Commands share a row if they describe a flag in the same words. */
-function flagRows(): Cells[] {
-  const flags = new Map<string, { usage: string; about: string; names: string[] }>();
-  for (const [name, command] of commands) {
-    const rows = syntaxOf(shownTableOf(command))
+/** Returns the usage and the meaning of each flag, with its command. */
+export const flagsOfCommands = () =>
+  commands.flatMap(([name, command]) =>
+    syntaxOf(shownTableOf(command))
       .filter(({ kind }) => kind === 'flag')
-      .map(rowOf);
-    for (const [usage, about] of rows) {
-      const key = `${usage} ${about}`;
-      flags.set(key, { usage, about, names: [...(flags.get(key)?.names ?? []), name] });
-    }
-  }
-  return [...flags.values()]
-    .sort((one, other) => one.usage.localeCompare(other.usage, 'en'))
-    .map(({ usage, about, names }) => [`\`${usage}\``, about, commandsText(names)]);
+      .map((flag) => [...rowOf(flag), name] as const),
+  );
+
+const SERVERS = ['serve', 'replica', 'frontend'];
+
+/** Servers share a row if they describe a flag in the same words. */
+function serverFlagRows(): Cells[] {
+  const flags = flagsOfCommands().filter(([, , name]) => SERVERS.includes(name));
+  return [...Map.groupBy(flags, ([usage, about]) => `${usage} ${about}`).values()]
+    .map((rows): Cells => {
+      const [usage = '', about = ''] = rows[0] ?? [];
+      const names = rows.map(([, , name]) => name);
+      return [`\`${usage}\``, about, names.length === SERVERS.length ? 'all' : names.join(', ')];
+    })
+    .sort(([one = ''], [other = '']) => one.localeCompare(other, 'en'));
 }
 
 /** A doc comment, and the properties up to the next one. */
@@ -170,9 +159,9 @@ export function currentPages(): [page: string, text: string][] {
     'docs/reference/cli.md': [
       '## Commands',
       table(['Command', 'What it does'], commandRows()),
-      '## Flags',
-      `The client commands are ${CLIENT_COMMANDS}. The servers are ${SERVERS}. \`upgrade\` also takes the flags of \`serve\`.`,
-      table(['Flag', 'Meaning', 'Commands'], flagRows()),
+      '## Flags of the servers',
+      'The servers are `serve`, `replica` and `frontend`. For the flags of any other command, run `hearsay help COMMAND`.',
+      table(['Flag', 'Meaning', 'Servers'], serverFlagRows()),
     ],
     'docs/reference/limits.md': limitSections(),
     'docs/reference/metrics.md': metricSections(),
