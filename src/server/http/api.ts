@@ -7,6 +7,7 @@ import {
   type OperationDescription,
 } from '../../base/operation-description.js';
 import { SQL } from '../../base/sql-query.js';
+import { NOT_PUBLIC } from '../../base/text/token-needed.js';
 import type { HttpAnswer, HttpRequest, HttpService } from '../../platform/ports/transport.js';
 import type { Guests } from '../frontend/guests.js';
 import { ClientRate } from '../shared/client-rate.js';
@@ -105,6 +106,7 @@ export class Api implements HttpService {
     const { guest, signal } = request;
     if (guests === undefined || guest?.guestAddress === undefined) return request;
     if (what === 'query/' || what === 'watch/') guests.expectPublic(name);
+    else if (what === 'update/') throw new HearsayError('UNAUTHORIZED', NOT_PUBLIC);
     else if (what !== 'openapi.json' || guests.operations.length === 0) return request;
     expectOpen(request);
     const release = guests.addHttpRequest(guest.guestAddress, scheduler.monotonicMs());

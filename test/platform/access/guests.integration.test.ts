@@ -145,6 +145,10 @@ describe('a guest', () => {
     );
   });
 
+  it('learns why its update needs a token', async () => {
+    expect(await (await http('update/add')).text()).to.include('`anonymous` is not enough');
+  });
+
   it('is nobody who has sent an invalid token', async () => {
     for (const Authorization of ['Bearer x', 'Bearer'])
       expect(
