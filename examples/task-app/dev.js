@@ -21,6 +21,7 @@ const KEY = 'dev.key';
 function startCluster() {
   if (!existsSync(KEY)) execFileSync(process.execPath, [HEARSAY, 'key', 'make', KEY], { stdio: 'pipe' });
   const words = ['up', '1', '1', '--watch', '--service', 'service.ts', '--data', 'data', '--token-key', KEY];
+  if (existsSync('jobs.ts')) words.push('--jobs', 'jobs.ts');
   const cluster = spawn(process.execPath, [HEARSAY, ...words], { stdio: ['inherit', 'inherit', 'pipe'] });
   cluster.on('close', (status) => process.exit(status ?? 1));
   process.on('exit', () => cluster.kill());

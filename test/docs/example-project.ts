@@ -136,7 +136,7 @@ export class ExampleProject extends ProjectCopy {
 
   async type(line: string): Promise<void> {
     if (line.startsWith('npm install ')) this.#link(line.split(' ').slice(2));
-    else if (/^npx hearsay (up|serve) /.test(line)) {
+    else if (/^(npx |node_modules\/.bin\/)hearsay (up|serve) /.test(line)) {
       await this.#cluster?.stop();
       // No page needs the third replica, which `up` starts by default.
       const smaller = line.replace(' up --', ' up 1 2 --');

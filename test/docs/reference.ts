@@ -46,15 +46,21 @@ export const flagsOfCommands = () =>
 const SERVERS = ['serve', 'replica', 'frontend'];
 
 /** Servers share a row if they describe a flag in the same words. */
-function serverFlagRows(): Cells[] {
+function serverFlagTables(): string[] {
   const flags = flagsOfCommands().filter(([, , name]) => SERVERS.includes(name));
-  return [...Map.groupBy(flags, ([usage, about]) => `${usage} ${about}`).values()]
-    .map((rows): Cells => {
-      const [usage = '', about = ''] = rows[0] ?? [];
-      const names = rows.map(([, , name]) => name);
-      return [`\`${usage}\``, about, names.length === SERVERS.length ? 'all' : names.join(', ')];
-    })
-    .sort(([one = ''], [other = '']) => one.localeCompare(other, 'en'));
+  const rows = [...Map.groupBy(flags, ([usage, about]) => `${usage} ${about}`).values()]
+    .map((same) => ({
+      cells: [`\`${same[0]?.[0]}\``, same[0]?.[1] ?? ''] as const,
+      servers: same.map(([, , name]) => `\`${name}\``),
+    }))
+    .sort((one, other) => one.cells[0].localeCompare(other.cells[0], 'en'))
+    .sort((one, other) => other.servers.length - one.servers.length);
+  return [...Map.groupBy(rows, ({ servers }) => servers.join(', '))].map(([servers, some]) =>
+    table(
+      [`Flag of ${servers}`, 'Meaning'],
+      some.map(({ cells }) => cells),
+    ),
+  );
 }
 
 /** A doc comment, and the properties up to the next one. */
@@ -160,8 +166,8 @@ export function currentPages(): [page: string, text: string][] {
       '## Commands',
       table(['Command', 'What it does'], commandRows()),
       '## Flags of the servers',
-      'The servers are `serve`, `replica` and `frontend`. For the flags of any other command, run `hearsay help COMMAND`.',
-      table(['Flag', 'Meaning', 'Servers'], serverFlagRows()),
+      'For the flags of any other command, run `hearsay help COMMAND`.',
+      ...serverFlagTables(),
     ],
     'docs/reference/limits.md': limitSections(),
     'docs/reference/metrics.md': metricSections(),

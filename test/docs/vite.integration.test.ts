@@ -60,7 +60,7 @@ describe(`the login server of ${RECIPE}`, () => {
       await project.typeFrom(RECIPE, 'cp node_modules');
       const server = readFileSync(project.path('login.js'), 'utf8');
       project.write('login.js', server.replaceAll('3000', String(portFor(3000))));
-      for (const start of ['node login.js ann', 'node login.js &', 'npx hearsay serve'])
+      for (const start of ['node login.js ann', 'node login.js &', 'node_modules/.bin/hearsay'])
         await project.typeFrom(RECIPE, start);
       expect((await post('login', { user: 'ann', password: '' })).status).to.equal(401);
       const { headers } = await post('login', { user: 'ann', password: 'correct horse' });
@@ -72,6 +72,10 @@ describe(`the login server of ${RECIPE}`, () => {
         body: '{}',
       });
       expect(await answer.json()).to.include({ value: 'ann' });
+      project.write('next.ts', SMALL_SERVICE);
+      const release =
+        blocks(RECIPE, 'sh').find((block) => block.includes('hearsay try')) ?? 'false';
+      await project.type(release.trim().replaceAll('\n', ' && '));
       await post('logout', {}, cookie);
       expect((await post('token', {}, cookie)).status).to.equal(401);
     } finally {
