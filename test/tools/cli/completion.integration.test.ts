@@ -29,7 +29,7 @@ const LINES: Readonly<Record<string, readonly string[]>> = {
 const ARGUMENTS: Readonly<Record<string, readonly string[]>> = {
   'update rate m': ['movieId='],
   'update rate movieId=1 r': ['rating='],
-  'help tr': ['trace'],
+  'help tr': ['trace', 'try'],
 };
 
 /** zsh finds files only where somebody really types. */
