@@ -22,7 +22,9 @@ export default defineService({
     for (const [at, code] of keys.entries()) db.put('accounts', { code, owner: 'owner ' + at });
     for (let id = 0; id < 3000; id++) db.put('payments', { id, code: keys[id % keys.length], amount: id / 30, paid: true });
   },
-  queries: { spin: { args: z.object({}), limits: { queryMs: 60_000 }, run() { for (;;); } } },
+  // An overrun shortens its query's limit for a while, so each screen has its own query.
+  queries: Object.fromEntries(${JSON.stringify(Object.keys(SCREENS))}.map((screen) =>
+    [screen, { args: z.object({}), limits: { queryMs: 60_000 }, run() { for (;;); } }])),
 });`;
 
 describe("the console's filters and remedies", () => {
@@ -101,6 +103,7 @@ describe("the console's filters and remedies", () => {
       });
 
       it('offers more time to a query that has timed out', async () => {
+        await page.selectOption('.operations select', screen);
         await press('Run query');
         await sees('.results output', 'allow more time');
         expect(await page.innerText('body')).not.to.include('timeoutMs');
