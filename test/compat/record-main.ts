@@ -4,7 +4,6 @@ import { cpSync, existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { HEARSAY_VERSION } from '../../src/compat/release.js';
-import '../one-engine.js';
 import { sharedBrowser } from '../tools/page/browser.js';
 import { FRAMES_FILE, sampleFrames } from './frames.js';
 import { Installation } from './installation.js';

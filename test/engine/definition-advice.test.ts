@@ -107,7 +107,6 @@ describe('the advice about a definition', () => {
     `CREATE TABLE loans (id INTEGER PRIMARY KEY${rest}) WITHOUT ROWID`;
   const dated = "INSERT INTO loans VALUES (unixepoch('2030-01-01'))";
   const chained = { causal: loans(', next INTEGER REFERENCES loans') };
-  const second = { version: 2, migrations: { 2: '' } };
   const asSql = 'CREATE TABLE books (id TEXT PRIMARY KEY, title TEXT UNIQUE) WITHOUT ROWID';
   const unique = { tables: { books: { ...books, ordering: 'forced', unique: [['title']] } } };
 
@@ -144,8 +143,12 @@ describe('the advice about a definition', () => {
     ],
     [
       { version: 2, tables: { books: { ...books, counters: ['likes'] } } },
-      'keep likes in a new table',
-      { ...second, tables: { books, likes: { key: { id }, counters: ['likes'] } } },
+      'ALTER TABLE books COUNT likes',
+      {
+        version: 2,
+        migrations: { 2: 'ALTER TABLE books COUNT likes' },
+        tables: { books: { ...books, counters: ['likes'] } },
+      },
       {},
     ],
     [

@@ -49,8 +49,8 @@ export const tryCommand = command({
     const local = await surroundings.runningClusters();
     // Only the clusters of `hearsay up` are listed. A server is at the default address.
     const isListed = local.some((each) => each.service === service.name);
-    const wanted = isListed ? cluster : { ...cluster, service: undefined };
-    const request = { cluster: wanted, options: BACKUP_OPTIONS, json };
+    const { service: _service, ...anyCluster } = cluster;
+    const request = { cluster: isListed ? cluster : anyCluster, options: BACKUP_OPTIONS, json };
     const status = await printAnswer(request, surroundings, async (client) => {
       const tried = await tryOnCopy(client, { service, drop, allowStale }, surroundings);
       const report = { ...tried, warnings: [...service.warnings, ...ofSql, ...tried.warnings] };

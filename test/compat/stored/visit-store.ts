@@ -27,7 +27,7 @@ export async function awaited<Value>(
 }
 
 /** The cluster answers a local query before its rows have arrived. */
-export const hasItsRows = ({ guarantee, progress }: QueryState<unknown>): boolean =>
+export const hasItsRows = ({ guarantee, progress }: QueryState): boolean =>
   guarantee === 'fresh' && progress === null;
 
 export async function visitStore(
