@@ -5,11 +5,8 @@ import { trackerOf } from '../../lab/device/tracker.js';
 import { MemoryLogs } from '../../lab/sim/hosts/memory-logs.js';
 import { isEarly } from '../../lab/sim/rows/slow-sqlite.js';
 import { refuse } from '../../src/base/refusal.js';
-import { putTextOf } from '../../src/wire/deflated-rows.js';
-import type { RowsAnswer } from '../../src/base/rows/rows-query.js';
 import { defineService } from '../../src/engine/service/define.js';
 import type { QueryState } from '../../src/offline/api.js';
-import type { Message } from '../../src/wire/messages.js';
 import { changesOf } from '../offline/scene.js';
 import { RowScene, sqlite } from './scene.js';
 
@@ -136,25 +133,16 @@ describe('a local query whose rows are on their way', function () {
       expect(shown.filter(isEarly)).to.deep.equal([]);
     }));
 
-  it('asks the cluster at once for a large scope, whose rows travel compressed', () =>
+  it('asks the cluster at once for a large scope', () =>
     RowScene.play(async (rows) => {
-      const sizes = { sent: 0, text: 0 };
-      const change = (message: Message): Message => {
-        const answer = message.kind === 'answered' ? (message.value as RowsAnswer | null) : null;
-        const changes = answer?.kind === 'rows' ? answer.changes : undefined;
-        sizes.sent += changes?.put.length ?? 0;
-        sizes.text += putTextOf(changes).length;
-        return message;
-      };
       for (const [from, isLarge] of [
         [0, false],
         [250, true],
       ] as const) {
         await rows.update('fill', { from, count: 250 });
-        const shown = (await rows.open({ logs: new MemoryLogs(), change })).watch('counts');
+        const shown = (await rows.open({ logs: new MemoryLogs() })).watch('counts');
         await rows.answered(shown);
         expect(shown.some(isEarly)).to.equal(isLarge);
       }
-      expect(sizes.sent).to.be.within(1000, sizes.text / 3);
     }));
 });

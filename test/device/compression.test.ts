@@ -1,0 +1,62 @@
+/** The length of a compressed answer shows how alike its values are, so no writer may cause many such answers (rule A41). */
+
+import { expect } from 'chai';
+import { putTextOf } from '../../src/wire/deflated-rows.js';
+import type { RowsAnswer } from '../../src/base/rows/rows-query.js';
+import type { Message } from '../../src/wire/messages.js';
+import { RowScene } from './scene.js';
+
+/** Opens a tab, and records the rows that it receives. `alter` may replace an answer that has rows. */
+async function openTapped(rows: RowScene, alter = (answer: Message, _count: number) => answer) {
+  const sent: { isDeflated: boolean; bytes: number; text: number }[] = [];
+  const change = (message: Message): Message => {
+    const answer = message.kind === 'answered' ? (message.value as RowsAnswer | null) : null;
+    const changes = answer?.kind === 'rows' ? answer.changes : undefined;
+    if (changes === undefined || changes.put === '[]') return message;
+    const { put } = changes;
+    const text = putTextOf(changes).length;
+    sent.push({ isDeflated: typeof put !== 'string', bytes: put.length, text });
+    return alter(message, sent.length);
+  };
+  return { sent, shown: (await rows.open({ change })).watch('counts') };
+}
+
+describe('compression of rows', () => {
+  it('shrinks the first download to a third', () =>
+    RowScene.play(async (rows) => {
+      await rows.update('fill', { from: 0, count: 250 });
+      const { sent, shown } = await openTapped(rows);
+      await rows.agrees(shown, 'counts');
+      await rows.answered(shown);
+      const sum = (size: 'bytes' | 'text') => sent.reduce((total, each) => total + each[size], 0);
+      expect(sum('bytes')).to.be.within(1000, sum('text') / 3);
+    }));
+
+  for (const [way, held, added] of [
+    ['a sketch', 250, 20],
+    ['a list of ids', 2, 100],
+  ] as const)
+    it(`leaves out the later changes that ${way} finds`, () =>
+      RowScene.play(async (rows) => {
+        await rows.update('fill', { from: 0, count: held });
+        const { sent, shown } = await openTapped(rows);
+        await rows.agrees(shown, 'counts');
+        await rows.answered(shown);
+        sent.length = 0;
+        await rows.update('fill', { from: held, count: added });
+        await rows.agrees(shown, 'counts');
+        expect(Math.max(...sent.map(({ text }) => text))).to.be.above(8192);
+        expect(sent.filter(({ isDeflated }) => isDeflated)).to.deep.equal([]);
+      }));
+
+  it('ends once three downloads have lost their answer', () =>
+    RowScene.play(async (rows) => {
+      await rows.update('fill', { from: 0, count: 100 });
+      const lose = (answer: Message, count: number): Message =>
+        count <= 5 ? { kind: 'pong', serial: 0 } : answer;
+      const { sent, shown } = await openTapped(rows, lose);
+      while (sent.length <= 5) await rows.scene.world.pause(1000);
+      await rows.answered(shown);
+      expect(sent.filter(({ isDeflated }) => isDeflated)).to.have.length(3);
+    }));
+});
