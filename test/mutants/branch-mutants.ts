@@ -197,7 +197,7 @@ export const BRANCH_MUTANTS: readonly Mutant[] = [
         'src/frontend/step.ts',
       ),
     ],
-    test: { file: CLOCKS, title: 'ahead' },
+    test: { file: CLOCKS, title: 'continues from its data' },
   },
   {
     id: 'branch-believes-early-clock',

@@ -5,7 +5,7 @@ import type * as table from '../../src/engine/jobs/table.js';
 import type { Mutant } from './mutant.js';
 import { wrap } from './wrappers.js';
 
-const test = { file: 'test/sim/jobs.test.ts', title: 'passes seed 1' };
+const test = { file: 'test/sim/jobs.test.ts', title: 'passes seed 109' };
 
 export const JOB_MUTANTS: readonly Mutant[] = [
   {

@@ -68,6 +68,9 @@ describe('mutants', () => {
       );
       const isTemplated = titles.some((title) => fitsTemplate(test.title, title));
       if (!isTemplated) expect(read(test.file), id).to.include(test.title);
+      const lines = read(test.file).match(/\bit\(['"].*/g) ?? [];
+      const named = lines.filter((line) => line.includes(test.title));
+      expect(named, id).to.have.length.below(2);
     }
   });
 });
