@@ -30,6 +30,8 @@ const serviceWorker = VitePWA({
   injectRegister: false,
   manifest: false,
   injectManifest: {
+    // The page registers a classic worker.
+    rollupFormat: 'iife',
     globPatterns: ['{**,.well-known/**}/*'],
     globIgnores: ['**/*.map'],
     maximumFileSizeToCacheInBytes: Number.MAX_SAFE_INTEGER,
