@@ -1,8 +1,8 @@
 /** The length of a compressed answer shows how alike its values are, so no writer may cause many such answers (rule A41). */
 
 import { expect } from 'chai';
-import { putTextOf } from '../../src/wire/deflated-rows.js';
 import type { RowsAnswer } from '../../src/base/rows/rows-query.js';
+import { putTextOf } from '../../src/wire/deflated-rows.js';
 import type { Message } from '../../src/wire/messages.js';
 import { RowScene } from './scene.js';
 
@@ -22,14 +22,14 @@ async function openTapped(rows: RowScene, alter = (answer: Message, _count: numb
 }
 
 describe('compression of rows', () => {
-  it('shrinks the first download to a third', () =>
+  it('shrinks each page of the first download to a third', () =>
     RowScene.play(async (rows) => {
-      await rows.update('fill', { from: 0, count: 250 });
+      for (const from of [0, 250, 500]) await rows.update('fill', { from, count: 250 });
       const { sent, shown } = await openTapped(rows);
       await rows.agrees(shown, 'counts');
       await rows.answered(shown);
-      const sum = (size: 'bytes' | 'text') => sent.reduce((total, each) => total + each[size], 0);
-      expect(sum('bytes')).to.be.within(1000, sum('text') / 3);
+      expect(sent).to.have.length.above(1);
+      for (const { bytes, text } of sent) expect(bytes).to.be.below(text / 3);
     }));
 
   for (const [way, held, added] of [
@@ -55,7 +55,7 @@ describe('compression of rows', () => {
       const lose = (answer: Message, count: number): Message =>
         count <= 5 ? { kind: 'pong', serial: 0 } : answer;
       const { sent, shown } = await openTapped(rows, lose);
-      while (sent.length <= 5) await rows.scene.world.pause(1000);
+      await rows.scene.becomes('the sixth answer', () => sent.length > 5);
       await rows.answered(shown);
       expect(sent.filter(({ isDeflated }) => isDeflated)).to.have.length(3);
     }));
