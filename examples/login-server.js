@@ -36,8 +36,9 @@ if (user) {
   appendFileSync('accounts.jsonl', `${JSON.stringify({ user, salt, hash: hashOf(password, salt).toString('hex') })}\n`, { mode: 0o600 });
 } else {
   const port = Number(process.env.PORT ?? 3000);
-  createServer(async (request, response) => {
-    const [status, body, headers] = await answer(request).catch((error) => (console.error(error), [500]));
-    response.writeHead(status, headers).end(body);
+  createServer((request, response) => {
+    void answer(request)
+      .catch((error) => (console.error(error), [500]))
+      .then(([status, body, headers]) => response.writeHead(status, headers).end(body));
   }).listen(port, '127.0.0.1', () => console.log(`http://127.0.0.1:${port}`));
 }
