@@ -2,6 +2,7 @@
 
 import type * as pull from '../../src/replica/gossip/links/pull.js';
 import type * as transfers from '../../src/replica/gossip/links/transfers.js';
+import type * as guard from '../../src/server/shared/pacing/deflate-guard.js';
 import type * as window from '../../src/server/shared/pacing/send-window.js';
 import type { Mutant } from './mutant.js';
 import { aroundFrontend, wrap } from './wrappers.js';
@@ -24,6 +25,22 @@ export const THIN_LINK_MUTANTS: readonly Mutant[] = [
       }),
     ],
     test: { file, title: 'keeps a primary whose majority is behind the link' },
+  },
+  {
+    id: 'lost-batch-compressed-again',
+    rule: 'A36',
+    about: 'each connection compresses the lost batch, so an attacker who cuts them tests guesses',
+    wrappers: [
+      wrap<typeof guard>('src/server/shared/pacing/deflate-guard.ts', {
+        DeflateGuard: (DeflateGuard) =>
+          class extends DeflateGuard {
+            constructor() {
+              super(new Map());
+            }
+          },
+      }),
+    ],
+    test: { file, title: 'compresses a lost batch only once' },
   },
   {
     id: 'pull-from-all-holders',

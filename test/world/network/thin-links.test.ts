@@ -3,9 +3,11 @@
 import { expect } from 'chai';
 import { z } from 'zod';
 import { ThinLine } from '../../../lab/network/thin-line.js';
+import { TappedTransport } from '../../../lab/sim/hosts/tapped-transport.js';
 import type { Client } from '../../../src/client/api.js';
 import { defineService } from '../../../src/engine/service/define.js';
 import type { ReplicaTuning } from '../../../src/replica/state.js';
+import type { Message } from '../../../src/wire/messages.js';
 import { World } from '../world.js';
 
 const LINE = { bitsPerSecond: 64_000, queueBytes: 256 * 1024 };
@@ -266,6 +268,35 @@ describe('a thin link', function () {
       world.network.mendAll();
       return bytes;
     });
+  });
+
+  it('compresses a lost batch only once, and the later batches again', async () => {
+    world = new OfficeAndShop(1, 1, {}, 300, 1);
+    const frames = { plain: 0, deflated: 0 };
+    const change = (message: Message): Message => {
+      if (message.kind === 'slice' && message.index === 0)
+        frames[message.isDeflated ? 'deflated' : 'plain']++;
+      return message;
+    };
+    const transportOf = world.network.transport.bind(world.network);
+    const transport = (host: string) =>
+      new TappedTransport(transportOf(host), host === 'rm-1' ? { change } : {});
+    Object.assign(world.network, { transport });
+    await world.start();
+    await world.cut();
+    await world.write(1, ['set'], 100, 2000);
+    // The join has sent a snapshot.
+    frames.deflated = 0;
+    for (let cuts = 1; cuts <= 4; cuts++) {
+      world.network.mendAll();
+      const hasBegun = (): boolean => frames.plain + frames.deflated >= cuts;
+      await world.until(world.becomes('a batch', 60_000, hasBegun, 50));
+      await world.cut();
+    }
+    expect(frames).to.deep.equal({ plain: 3, deflated: 1 });
+    world.network.mendAll();
+    await world.converges();
+    expect(frames.deflated).to.be.above(frames.plain);
   });
 
   it('continues the snapshot of a joiner after five minutes without a link', async () => {

@@ -10,6 +10,7 @@ import type { Scheduler } from '../../../platform/ports/scheduler.js';
 import type { Flow, LinkPacer, PacedLink } from '../../../platform/runtime/pacing.js';
 import { decodeFrame } from '../../../wire/codec.js';
 import { type Events, kindsSent, type Message, type MessageKind } from '../../../wire/messages.js';
+import { DeflateGuard } from './deflate-guard.js';
 import { SendWindow } from './send-window.js';
 import { SliceReader } from './slice-reader.js';
 import { WaitingEvents } from './waiting-events.js';
@@ -71,6 +72,7 @@ interface Outgoing {
   rest: Uint8Array;
   index: number;
   readonly isDeflated: boolean;
+  readonly isCompressible: boolean;
 }
 
 export class Pacer implements LinkPacer {
@@ -78,6 +80,7 @@ export class Pacer implements LinkPacer {
   readonly #scheduler: Scheduler;
   /** A front end's connection is paced only if it is distant. */
   readonly #hasFrontend: boolean;
+  readonly #guard: DeflateGuard;
   readonly #window = new SendWindow();
   readonly #reader = new SliceReader();
   readonly #queue: Outgoing[] = [];
@@ -91,7 +94,13 @@ export class Pacer implements LinkPacer {
   #sliceInTransit: number | null = null;
   #receivesUntilMs = Number.NEGATIVE_INFINITY;
 
-  constructor(link: PacedLink, scheduler: Scheduler, hasFrontend = false) {
+  constructor(
+    link: PacedLink,
+    scheduler: Scheduler,
+    hasFrontend = false,
+    guard = new DeflateGuard(),
+  ) {
+    this.#guard = guard;
     this.#hasFrontend = hasFrontend;
     this.#link = link;
     this.#scheduler = scheduler;
@@ -183,6 +192,7 @@ export class Pacer implements LinkPacer {
     const window = this.#window;
     const beforeMs = window.shortestTripMs;
     window.onReceipt(serial, this.#scheduler.monotonicMs());
+    this.#guard.onReceipt(serial);
     if (window.shortestTripMs <= NEAR_MS && beforeMs > NEAR_MS) this.#isNear = true;
     if (serial >= (this.#sliceInTransit ?? 0)) this.#sliceInTransit = null;
     this.pump();
@@ -194,14 +204,16 @@ export class Pacer implements LinkPacer {
     return this.#window.bytes < DEFLATED_WINDOW_BYTES;
   }
 
-  #enqueue(frame: Uint8Array, deflates: boolean): void {
+  #enqueue(frame: Uint8Array, isCompressible: boolean): void {
+    const deflates = isCompressible && this.#guard.allowsDeflate;
+    if (isCompressible) this.#guard.onQueued(frame.length);
     // Unlike Node's zlib, fflate has the same output on every processor, which simulations need.
     const deflated = deflates ? deflateSync(frame, { level: 3 }) : frame;
     const isDeflated = deflated.length < frame.length;
     const rest = isDeflated ? deflated : frame;
     if (frame.length >= DEFLATED_FRAME_BYTES)
       this.#gain = Math.min(GREATEST_GAIN, frame.length / rest.length);
-    this.#queue.push({ rest, index: 0, isDeflated });
+    this.#queue.push({ rest, index: 0, isDeflated, isCompressible });
     this.queuedBytes += rest.length;
   }
 
@@ -225,6 +237,7 @@ export class Pacer implements LinkPacer {
     this.#window.add(bytes.length, nowMs);
     const serial = this.#window.mark(nowMs);
     this.#sliceInTransit = serial;
+    if (isLast && outgoing.isCompressible) this.#guard.onSent(serial);
     const hasMore = this.#queue.length > 0;
     this.#send({ kind: 'slice', serial, index, isLast, isDeflated, hasMore, bytes });
   }
