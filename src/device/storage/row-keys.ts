@@ -4,6 +4,8 @@ import { DIGEST_DIGITS, digestOf } from '../../base/digest.js';
 import type { TextChange, TextRead } from '../../platform/ports/text-store.js';
 
 const [ENTRIES, NAMES, USES] = ['e', 'n', 'u'];
+/** Begins the key of each unfinished try to download compressed rows. */
+export const TRIES = 't';
 
 /** A group without rows counts as so many characters, so the storage's limit also bounds the number of groups. */
 const GROUP_LENGTH = 16 * 1024;
