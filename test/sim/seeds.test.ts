@@ -49,7 +49,7 @@ const REGRESSIONS = new Map([
   [291, 'marks the second body of a retry that meets an upgraded branch'],
   [312, 'lets the office refuse no new update of a home from an old copy of its rows'],
   [460, 'stops a process whose listener has a connection that it has not yet opened'],
-  [613, 'deletes tombstones a minute later at a replica that was hashing its state'],
+  [613, 'waits for a late sweep of tombstones, and for a third member before a disk is lost'],
   [1668, 'names a recent overrun if a front end stops an apply early'],
   [866, 'compares a device only with a replica that has the last updates'],
   [822, 'does the same while only a branch has those updates'],

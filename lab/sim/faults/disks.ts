@@ -69,7 +69,8 @@ const diskLossBesideLaggard: FaultKind = {
   async strike(scene) {
     const { world, random } = scene;
     const host = scene.pickReplicaHost();
-    if (host === undefined) return false;
+    // Cuts in a row would keep a retired replica from rejoining, and so postpone the loss for ever.
+    if (host === undefined || !world.survivesLoss) return false;
     const laggard = random.pick(world.replicas.filter((other) => other !== host));
     const others = world.replicas.filter((other) => other !== host && other !== laggard);
     const cut = (one: ReplicaHost, other: ReplicaHost): void => {
