@@ -227,7 +227,8 @@ export class Watch {
     const after = state.answers.get(key)?.position ?? 0;
     const settled = settledOf(state);
     const asked = { key, era: state.era, after, readUpTo: journal.position, settled };
-    const question = questionOf(state, link.clockMs ?? scheduler.wallMs());
+    // Without the cluster's clock, any update may be so old that a replica has forgotten it.
+    const question = questionOf(state, link.clockMs ?? Infinity);
     const { tracks, seeks } = question;
     const past = { ...state.past };
     const base = this.#held ?? state.answers.get(key)?.logged ?? NOTHING_HELD;

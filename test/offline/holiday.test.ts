@@ -87,9 +87,10 @@ describe('a store that returns after weeks', function () {
     });
   }
 
-  for (const [title, calls, item] of [
-    ['sales', sales, { sold: 20 }],
-    ['a created item', created, { label: 'new' }],
+  for (const [title, calls, item, lagMs] of [
+    ['sales', sales, { sold: 20 }, 0],
+    ['a created item', created, { label: 'new' }, 0],
+    ['sales, on a device whose clock has stood still,', sales, { sold: 20 }, 90 * DAY_MS],
   ] as const)
     for (const arrives of [false, true])
       it(`always shows ${title} once that one replica has forgotten, and another knows as ${arrives ? 'done' : 'void'}`, () =>
@@ -105,12 +106,14 @@ describe('a store that returns after weeks', function () {
             90 * DAY_MS,
             workAndRestart,
             async (scene) => {
-              const tab = scene.newTab();
+              const tab = lagMs > 0 ? scene.newTab().misleadClock(-lagMs) : scene.newTab();
+              const { change } = tab;
               let forgetfulAnswers = 0;
               // The sender learns nothing yet, and the watch asks a replica that has forgotten the store.
               tab.loses = ['failed', 'updated'];
               tab.change = (message) => {
-                if (message.kind !== 'answered' || message.receipts === undefined) return message;
+                if (message.kind !== 'answered' || message.receipts === undefined)
+                  return change(message);
                 forgetfulAnswers++;
                 const updates = message.receipts.updates.map(() => FORGOTTEN);
                 const sinceMs = scene.world.scheduler.wallMs();
@@ -121,7 +124,7 @@ describe('a store that returns after weeks', function () {
               const shown = tab.watch();
               await scene.becomes('two answers', () => forgetfulAnswers >= 2);
               tab.loses = [];
-              tab.change = (message) => message;
+              tab.change = change;
               for (const id of ids) expect(await tab.store.outcome(id)).to.include(done);
               await scene.becomes('an answer', () => shown.at(-1)?.guarantee === 'fresh');
               for (const { value } of shown) expect(value).to.include(item);

@@ -4,7 +4,7 @@ import { expect } from 'chai';
 import type { MemoryDevice } from '../../lab/sim/hosts/memory-log.js';
 import { type Backup, backUp } from '../../lab/sim/scenarios/restore.js';
 import { LIMITS } from '../../src/base/limits.js';
-import { DAY_MS, Scene, type Step, type Tab } from './scene.js';
+import { DAY_MS, Scene, type Step, type Tab, withoutClock } from './scene.js';
 import { shopOf } from './shop.js';
 
 const TEA = { item: 'tea' };
@@ -185,12 +185,40 @@ describe('a store whose cluster was restored', function () {
     );
   });
 
+  async function sell(scene: Scene): Promise<void> {
+    const { store } = await scene.open();
+    await store.outcome(await store.update('sell', TEA));
+    await store.close();
+  }
+
+  it("doubles no old sale, although the device's clock is days behind", () =>
+    acrossRestore(
+      // After further visits, the first sale has no exact receipt.
+      [sell, 2 * DAY_MS, ...Array(9).fill(sell), takeBackup, sell],
+      async (scene, device) => {
+        const tab = await scene.open({ device }, scene.newTab().misleadClock(-3 * DAY_MS));
+        await scene.becomes('the list', () => tab.failed.length > 0);
+        expect(tab.failed).to.deep.equal(['sell refused UNAVAILABLE']);
+        await retryAll(tab);
+        await scene.drained(tab);
+        expect(await scene.item()).to.include({ sold: 11 });
+      },
+    ));
+
+  it("knows that a recent sale without a receipt is lost, although the device's clock is days ahead", () =>
+    acrossRestore([takeBackup, sell], async (scene, device) => {
+      const tab = scene.newTab().misleadClock(3 * DAY_MS);
+      tab.change = (message) => {
+        if (message.kind !== 'answered') return withoutClock(message);
+        const { receipts: _, ...answer } = message;
+        return answer;
+      };
+      await scene.open({ device }, tab);
+      await scene.becomes('the list', () => tab.failed.length > 0);
+      expect(tab.failed).to.deep.equal(['sell refused UNAVAILABLE']);
+    }));
+
   it('knows for months which updates the backup has', async () => {
-    async function sell(scene: Scene): Promise<void> {
-      const { store } = await scene.open();
-      await store.outcome(await store.update('sell', TEA));
-      await store.close();
-    }
     for (const [laterMs, failed] of [
       [0, ['sell refused UNAVAILABLE']],
       [80 * DAY_MS, ['sell refused UNAVAILABLE']],

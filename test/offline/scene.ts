@@ -24,6 +24,12 @@ interface TabInit {
   readonly site?: string;
 }
 
+export function withoutClock(message: Message): Message {
+  if (message.kind !== 'hello' || message.role !== 'frontend') return message;
+  const { clockMs: _, ...hello } = message;
+  return hello;
+}
+
 export class Tab {
   store!: Store<Shop>;
   /** The kinds of the front end's messages that this tab does not get. */
@@ -68,6 +74,13 @@ export class Tab {
   crash(): void {
     this.#world.network.crash(this.name);
     this.scheduler.kill();
+  }
+
+  /** Sets the device's clock wrong. The hello lacks the cluster's clock, like that of a front end that has just started. */
+  misleadClock(leadMs: number): this {
+    this.scheduler.stepWallClock(leadMs);
+    this.change = withoutClock;
+    return this;
   }
 
   /** Watches an item, and returns the list of all states that the tab shows. */

@@ -55,6 +55,7 @@ const REGRESSIONS = new Map([
   [822, 'does the same while only a branch has those updates'],
   [1435, 'expects fresh checks only after an earlier cut has broken its connections'],
   [1578, 'reports a whole table in the feed of a replica that lacks this table'],
+  [1740, "judges an erased update by the cluster's clock, which the hello has not named"],
   [1817, 'replays a record after the dropped origins that its dependencies omit'],
   [
     1830,
@@ -65,7 +66,7 @@ const REGRESSIONS = new Map([
 function planOf(seed: number): Plan {
   // Further faults, devices and clients would change the schedule in which these seeds have failed.
   const whole = drawPlan(seed);
-  if ([312, 460, 613, 1668].includes(seed)) return whole;
+  if ([312, 460, 613, 1668, 1740].includes(seed)) return whole;
   const faults = whole.faults.filter((fault) => fault !== crashWithinGroup);
   const earlier = { ...whole, faults, hasHomes: false, hasStock: false };
   if (SEEDS_WITH_ALL_CLIENTS.has(seed)) return earlier;

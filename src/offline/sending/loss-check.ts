@@ -192,20 +192,21 @@ export class LossCheck {
   }
 
   async #seek(updates: readonly Sought[], past: Past): Promise<Finding[]> {
-    const { link, scheduler } = this.#context;
+    const { link } = this.#context;
     const findings: Finding[] = [];
     while (findings.length < updates.length) {
       const part = updates.slice(findings.length, findings.length + LIMITS.soughtUpdates);
       const reply = await seek(this.#context, part, past);
       if (reply.kind === 'failed') throw errorOf(reply);
-      const forgottenMs = (link.clockMs ?? scheduler.wallMs()) - MEMORY_MS;
       // The only member of a cluster will get no second copy.
       const needed = link.frontend?.isAtBranch !== true && reply.receipts?.members === 1 ? 1 : 2;
       for (const [at, { stampMs }] of part.entries()) {
         const isFound = reply.found?.[at];
         const known = isFound === true ? 'executed' : fateIn(reply, at, stampMs);
-        const isRecent = isFound === false && stampMs > forgottenMs;
-        const fate = known === 'unknown' && isRecent ? 'absent' : known;
+        // Without a receipt, a replica knows only the updates of the cluster's last day.
+        const isMissed = known === 'unknown' && isFound === false;
+        const isAbsent = isMissed && stampMs > (await link.learnClockMs()) - MEMORY_MS;
+        const fate = isAbsent ? 'absent' : known;
         const copies = Math.max(1, reply.receipts?.updates[at]?.copies ?? 1);
         findings.push({ fate, isLone: fate === 'executed' && copies < needed });
       }
