@@ -194,7 +194,7 @@ describe('a store whose cluster was restored', function () {
   it("doubles no old sale, although the device's clock is days behind", () =>
     acrossRestore(
       // After further visits, the first sale has no exact receipt.
-      [sell, 2 * DAY_MS, ...Array(9).fill(sell), takeBackup, sell],
+      [sell, 2 * DAY_MS, ...Array.from({ length: 9 }, () => sell), takeBackup, sell],
       async (scene, device) => {
         const tab = await scene.open({ device }, scene.newTab().misleadClock(-3 * DAY_MS));
         await scene.becomes('the list', () => tab.failed.length > 0);
