@@ -5,6 +5,7 @@ import type * as written from '../../src/base/rows/written-rows.js';
 import type * as begun from '../../src/device/begun-scopes.js';
 import type * as bases from '../../src/device/prediction/bases.js';
 import type * as basis from '../../src/device/basis.js';
+import type * as tries from '../../src/device/storage/compressed-tries.js';
 import type * as held from '../../src/device/held-access.js';
 import type * as lenders from '../../src/device/storage/lenders.js';
 import type * as prediction from '../../src/device/prediction/prediction.js';
@@ -45,6 +46,18 @@ const SHOPS = { file: 'test/sim/shops.test.ts', title: 'write only to the rows' 
 const SHARING = { file: 'test/sim/sharing.test.ts', title: 'reach exactly the devices' };
 
 export const DEVICE_MUTANTS: readonly Mutant[] = [
+  {
+    id: 'lost-download-compressed-again',
+    rule: 'A41',
+    about: 'each reload gets compressed rows, so an attacker who cuts connections tests guesses',
+    wrappers: [
+      wrap<typeof tries>('src/device/storage/compressed-tries.ts', {
+        CompressedTries: (Real) =>
+          override(Real, { run: (download) => download(Promise.resolve(true)) }),
+      }),
+    ],
+    test: inFile('compression', 'pauses for a day once three tabs'),
+  },
   {
     id: 'children-stay-without-parent',
     rule: 'A46',

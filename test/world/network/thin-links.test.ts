@@ -270,8 +270,9 @@ describe('a thin link', function () {
     });
   });
 
-  it('compresses a lost batch only once, and the later batches again', async () => {
-    world = new OfficeAndShop(1, 1, {}, 300, 1);
+  /** Starts a world, and counts the bulk frames that rm-1 begins to send. */
+  async function startCounting(shop: number) {
+    world = new OfficeAndShop(1, shop, {}, 300, 1);
     const frames = { plain: 0, deflated: 0 };
     const change = (message: Message): Message => {
       if (message.kind === 'slice' && message.index === 0)
@@ -283,10 +284,10 @@ describe('a thin link', function () {
       new TappedTransport(transportOf(host), host === 'rm-1' ? { change } : {});
     Object.assign(world.network, { transport });
     await world.start();
-    await world.cut();
-    await world.write(1, ['set'], 100, 2000);
-    // The join has sent a snapshot.
-    frames.deflated = 0;
+    return frames;
+  }
+
+  async function cutFourBatches(frames: { plain: number; deflated: number }): Promise<void> {
     for (let cuts = 1; cuts <= 4; cuts++) {
       world.network.mendAll();
       const hasBegun = (): boolean => frames.plain + frames.deflated >= cuts;
@@ -295,8 +296,26 @@ describe('a thin link', function () {
     }
     expect(frames).to.deep.equal({ plain: 3, deflated: 1 });
     world.network.mendAll();
+  }
+
+  it('compresses a lost batch only once, and the later batches again', async () => {
+    const frames = await startCounting(1);
+    await world.cut();
+    await world.write(1, ['set'], 100, 2000);
+    // The join has sent a snapshot.
+    frames.deflated = 0;
+    await cutFourBatches(frames);
     await world.converges();
     expect(frames.deflated).to.be.above(frames.plain);
+  });
+
+  it('compresses a lost part of a snapshot only once', async () => {
+    const frames = await startCounting(0);
+    await world.write(1, ['set'], 100, 2000);
+    const joiner = world.addReplica();
+    void joiner.start();
+    await cutFourBatches(frames);
+    await world.until(world.becomes('the join', 200_000, () => joiner.isMember, 250));
   });
 
   it('continues the snapshot of a joiner after five minutes without a link', async () => {
