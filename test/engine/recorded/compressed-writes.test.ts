@@ -49,6 +49,17 @@ describe('the compressed writes of a decision', () => {
     }
   });
 
+  it('keep the meaning that the logs of 0.10.0 rely on', () => {
+    const stored =
+      '[3,"BcExCoAwEATAevOMrbeIQdC/HFdEEAvjBUz8vzNWxKe+96CKjNHnSXewRhCshDH6POnJVnHWa1CLzB1bygAPIsXXGqwoa/cf"]';
+    expect(decodeWrites(stored, args)).to.deep.equal([
+      namedWrite('patch', 'marks', ['ann', 'a'], args),
+      namedWrite('remove', 'tags', [7], {}),
+      namedWrite('patch', 'marks', ['ann', 'b'], args),
+      namedWrite('remove', 'tags', [8], {}),
+    ]);
+  });
+
   for (const [part, rowWith] of [
     ['value', (text: string) => namedWrite('patch', 'marks', ['bob', 'id'], { note: text })],
     ['key', (text: string) => namedWrite('patch', 'marks', ['bob', text], { note: 'seen' })],
