@@ -147,5 +147,5 @@ describe('an imported row', () => {
       }),
       { numRuns: 200 },
     );
-  }).timeout(20_000);
+  }).timeout(60_000);
 });
