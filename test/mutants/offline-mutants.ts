@@ -8,11 +8,12 @@ import type * as done from '../../src/offline/log/done.js';
 import type * as failures from '../../src/offline/log/failures.js';
 import type * as format from '../../src/offline/log/format.js';
 import type * as inclusion from '../../src/offline/inclusion.js';
+import type * as link from '../../src/offline/link.js';
 import type * as outbox from '../../src/offline/log/outbox.js';
 import type * as retry from '../../src/offline/log/retry.js';
 import type * as wording from '../../src/compat/wording.js';
 import type { Mutant } from './mutant.js';
-import { wrap } from './wrappers.js';
+import { override, wrap } from './wrappers.js';
 
 const SIMULATED = { file: 'test/sim/offline.test.ts', title: 'give each update one effect' };
 
@@ -222,6 +223,37 @@ export const OFFLINE_MUTANTS: readonly Mutant[] = [
       }),
     ],
     test: { file: 'test/offline/holiday.test.ts', title: 'once the cluster has forgotten them' },
+  },
+  {
+    id: 'loss-judged-without-clock',
+    rule: 'A39',
+    about: "without the cluster's clock, a store takes each missing update for a recent one",
+    wrappers: [
+      wrap<typeof link>('src/offline/link.ts', {
+        StoreLink: (Real) =>
+          override(Real, {
+            learnClockMs() {
+              return Promise.resolve(this.clockMs ?? 0);
+            },
+          }),
+      }),
+    ],
+    test: { file: 'test/offline/retry.test.ts', title: 'doubles no old sale' },
+  },
+  {
+    id: 'answer-trusted-without-clock',
+    rule: 'A39',
+    about:
+      "without the cluster's clock, a live query trusts a replica that has forgotten an update",
+    wrappers: [
+      wrap<typeof inclusion>('src/offline/inclusion.ts', {
+        questionOf: (real) => (state, clockMs) => real(state, clockMs === Infinity ? 0 : clockMs),
+      }),
+    ],
+    test: {
+      file: 'test/offline/holiday.test.ts',
+      title: 'once that one replica has forgotten',
+    },
   },
   {
     id: 'quota-refuses-update',
