@@ -16,6 +16,7 @@ import { firstViolation } from '../../invariants/book.js';
 import { epochOf, needsClaim } from '../../invariants/epochs.js';
 import { CutCounter } from './cut-counter.js';
 import { DecisionFeatures } from './decision-features.js';
+import { DeflateAudit } from './deflate-audit.js';
 import { GroupFeatures } from './group-features.js';
 import type { LogAudit } from './log-audit.js';
 
@@ -68,22 +69,26 @@ export class WireAudit {
   /** The transport of a replica's process, listened to. */
   listenTo(transport: Transport): Transport {
     const reports = new Set<string>();
-    return new TappedTransport(transport, () => this.#tap(reports));
+    const deflates = new DeflateAudit(this.problems, this.#features);
+    return new TappedTransport(transport, () => this.#tap(reports, deflates));
   }
 
   /** `reports` holds `MEMBER EPOCH` for each report that this process has received. */
-  #tap(reports: Set<string>): Tap {
+  #tap(reports: Set<string>, deflates: DeflateAudit): Tap {
     let peer: MemberId | null = null;
     let self: { readonly member: MemberId; readonly boot: Boot } | null = null;
     const updates = new Map<number, string[]>();
     const pairs = new Map<number, readonly string[]>();
     const countCuts = this.cuts.listener();
     const noteDecisions = this.decisions.listener();
+    const { onSlice, onReceive: noteReceived } = deflates.listeners();
     return {
+      onSlice,
       onReceive: (messages) => {
         noteDecisions(messages, self?.member);
         for (const message of messages) {
           countCuts(message, false);
+          noteReceived(message);
           this.#groups.note(message);
           if (message.kind === 'hello' && message.role === 'replica') peer = message.memberId;
           if (message.kind === 'frozen')

@@ -14,13 +14,15 @@ import { ForwardingConnection } from '../../../src/platform/transport/forwarding
 import { SliceReader } from '../../../src/server/shared/pacing/slice-reader.js';
 import { decodeFrame, encodeFrames } from '../../../src/wire/codec.js';
 import { DeltaReader } from '../../../src/wire/delta-frames.js';
-import type { Message } from '../../../src/wire/messages.js';
+import type { Message, MessageOf } from '../../../src/wire/messages.js';
 
 export interface Tap {
   /** Asked of every frame that is to be sent; false = it is lost. */
   readonly onSend?: (messages: readonly Message[]) => boolean;
   /** Asked of every frame that came; false = it is lost. */
   readonly onReceive?: (messages: readonly Message[]) => boolean;
+  /** Gets each slice that is sent. It needs `onSend`. */
+  readonly onSlice?: (slice: MessageOf<'slice'>) => void;
   /** Both ways: what takes the place of each message. */
   readonly change?: (message: Message) => Message;
 }
@@ -110,6 +112,7 @@ class TappedDirection {
     const whole = this.#deltas.read(frame);
     if (whole === null) return [frame];
     const messages = decodeFrame(whole);
+    if (this.#hook === 'onSend' && messages[0]?.kind === 'slice') this.#tap.onSlice?.(messages[0]);
     if (keeps?.(unsliced(this.#slices, messages)) === false) {
       this.#hasDropped = true;
       return [];

@@ -161,7 +161,7 @@ export class Ledger {
   }
 
   /** Returns a tap for one connection of a client. */
-  tap(): Required<Omit<Tap, 'change'>> {
+  tap(): Required<Pick<Tap, 'onSend' | 'onReceive'>> {
     const asked = new Map<number, ClientUpdate>();
     const note = (message: Message): void => {
       if (message.kind === 'client-update') {
