@@ -15,13 +15,10 @@ const RUNNER = fileURLToPath(new URL('one-test-main.js', import.meta.url));
 export async function testFails({ file, title }: DirectedTest, run: Run): Promise<boolean> {
   const path = join(PROJECT, 'dist', file.replace(/\.ts$/, '.js'));
   const { stdout, stderr } = await runNode([RUNNER, path, title], run);
-  const counts = /^\{"passes":(\d+),"failures":(\d+)\}$/m.exec(stdout);
+  const counts = /^\{"tests":(\d+),"failures":(\d+)\}$/m.exec(stdout);
   if (counts === null) throw new Error(`${file} cannot be run:\n${stderr.slice(-2000)}`);
-  const [passes, failures] = counts.slice(1).map(Number);
-  if (Number(passes) + Number(failures) !== 1) {
-    throw new Error(
-      `${file} has ${Number(passes) + Number(failures)} tests of the name "${title}"`,
-    );
-  }
-  return failures === 1;
+  const [tests, failures] = counts.slice(1).map(Number);
+  if (tests !== 1) throw new Error(`${file} has ${tests} tests of the name "${title}"`);
+  // A hook that checks the invariants may fail too.
+  return failures !== 0;
 }

@@ -252,7 +252,7 @@ export const OFFLINE_MUTANTS: readonly Mutant[] = [
     ],
     test: {
       file: 'test/offline/holiday.test.ts',
-      title: 'once that one replica has forgotten',
+      title: 'done sales on a device whose clock lags',
     },
   },
   {

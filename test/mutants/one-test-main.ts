@@ -1,5 +1,5 @@
 /**
- * Runs the tests of one file whose names have a text in them, and prints how many passed and how many failed.
+ * Runs the tests of one file whose names have a text in them, and prints how many there are, and the failures.
  * Mocha's own command loads files by `require`, which passes the loader's hooks by.
  */
 
@@ -13,7 +13,7 @@ const [file = '', title = ''] = process.argv.slice(2);
 const mocha = new Mocha({ timeout: 120_000, fgrep: title });
 mocha.suite.emit('pre-require', globalThis, file, mocha);
 await import(file);
-const { stats } = mocha.run(() => {
-  console.log(JSON.stringify({ passes: stats?.passes, failures: stats?.failures }));
+const { total } = mocha.run((failures) => {
+  console.log(JSON.stringify({ tests: total, failures }));
   process.exit();
 });

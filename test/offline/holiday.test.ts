@@ -87,51 +87,53 @@ describe('a store that returns after weeks', function () {
     });
   }
 
-  for (const [title, calls, item, lagMs] of [
-    ['sales', sales, { sold: 20 }, 0],
-    ['a created item', created, { label: 'new' }, 0],
-    ['sales, on a device whose clock has stood still,', sales, { sold: 20 }, 90 * DAY_MS],
+  for (const [title, calls, item, arrives, lagMs] of [
+    ['void sales', sales, { sold: 20 }, false, 0],
+    ['done sales', sales, { sold: 20 }, true, 0],
+    ['a void creation', created, { label: 'new' }, false, 0],
+    ['a done creation', created, { label: 'new' }, true, 0],
+    ['void sales on a device whose clock lags', sales, { sold: 20 }, false, 90 * DAY_MS],
+    ['done sales on a device whose clock lags', sales, { sold: 20 }, true, 90 * DAY_MS],
   ] as const)
-    for (const arrives of [false, true])
-      it(`always shows ${title} once that one replica has forgotten, and another knows as ${arrives ? 'done' : 'void'}`, () =>
-        Scene.play(
-          [
-            async (scene) => {
-              const tab = await scene.open();
-              const shown = tab.watch();
-              await scene.becomes('an answer', () => shown.at(-1)?.guarantee === 'fresh');
-              await tab.store.close();
-            },
-            leaveAfter(calls, arrives),
-            90 * DAY_MS,
-            workAndRestart,
-            async (scene) => {
-              const tab = lagMs > 0 ? scene.newTab().misleadClock(-lagMs) : scene.newTab();
-              const { change } = tab;
-              let forgetfulAnswers = 0;
-              // The sender learns nothing yet, and the watch asks a replica that has forgotten the store.
-              tab.loses = ['failed', 'updated'];
-              tab.change = (message) => {
-                if (message.kind !== 'answered' || message.receipts === undefined)
-                  return change(message);
-                forgetfulAnswers++;
-                const updates = message.receipts.updates.map(() => FORGOTTEN);
-                const sinceMs = scene.world.scheduler.wallMs();
-                const found = updates.map(() => false);
-                return { ...message, found, receipts: { ...message.receipts, updates, sinceMs } };
-              };
-              await scene.open({}, tab);
-              const shown = tab.watch();
-              await scene.becomes('two answers', () => forgetfulAnswers >= 2);
-              tab.loses = [];
-              tab.change = change;
-              for (const id of ids) expect(await tab.store.outcome(id)).to.include(done);
-              await scene.becomes('an answer', () => shown.at(-1)?.guarantee === 'fresh');
-              for (const { value } of shown) expect(value).to.include(item);
-            },
-          ],
-          SMALL,
-        ));
+    it(`always shows ${title} once, although one replica has forgotten the store`, () =>
+      Scene.play(
+        [
+          async (scene) => {
+            const tab = await scene.open();
+            const shown = tab.watch();
+            await scene.becomes('an answer', () => shown.at(-1)?.guarantee === 'fresh');
+            await tab.store.close();
+          },
+          leaveAfter(calls, arrives),
+          90 * DAY_MS,
+          workAndRestart,
+          async (scene) => {
+            const tab = lagMs > 0 ? scene.newTab().misleadClock(-lagMs) : scene.newTab();
+            const { change } = tab;
+            let forgetfulAnswers = 0;
+            // The sender learns nothing yet, and the watch asks a replica that has forgotten the store.
+            tab.loses = ['failed', 'updated'];
+            tab.change = (message) => {
+              if (message.kind !== 'answered' || message.receipts === undefined)
+                return change(message);
+              forgetfulAnswers++;
+              const updates = message.receipts.updates.map(() => FORGOTTEN);
+              const sinceMs = scene.world.scheduler.wallMs();
+              const found = updates.map(() => false);
+              return { ...message, found, receipts: { ...message.receipts, updates, sinceMs } };
+            };
+            await scene.open({}, tab);
+            const shown = tab.watch();
+            await scene.becomes('two answers', () => forgetfulAnswers >= 2);
+            tab.loses = [];
+            tab.change = change;
+            for (const id of ids) expect(await tab.store.outcome(id)).to.include(done);
+            await scene.becomes('an answer', () => shown.at(-1)?.guarantee === 'fresh');
+            for (const { value } of shown) expect(value).to.include(item);
+          },
+        ],
+        SMALL,
+      ));
 
   it('gets the refusal of a forced update', () =>
     Scene.play(
